@@ -1,5 +1,5 @@
 // Builds dist/python from the optional package pyodide:
-//   python_stdlib.zip   Python's standard library with src/daemon/respond/python/gimps_node added, for --respond
+//   python_stdlib.zip   Python's standard library with src/respond/python/gimps_node added, for --respond
 //   pyodide.js          the zip and the interpreter, for browsers. It is a script that defines a
 //                       global, because a page that is opened from disk may not fetch other files.
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -7,7 +7,7 @@ import { gzipSync } from "node:zlib";
 import { writeAtomically } from "../platform/atomic-file.ts";
 
 const PACKAGE = "node_modules/pyodide";
-const SOURCES = "src/daemon/respond/python/gimps_node";
+const SOURCES = "src/respond/python/gimps_node";
 const TARGET = "dist/python";
 
 // A Python script that repacks the standard library. Pyodide ships it as source code, whose compilation dominates the
@@ -53,7 +53,7 @@ async function pack() {
 	for (const name of ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"]) files[name] = compress(read(name));
 	// Empty Pyodide's list of downloadable packages, since our web pages use none of them.
 	const lock = { info: JSON.parse(read("pyodide-lock.json")).info, packages: {} };
-	const notice = readFileSync("src/daemon/respond/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
+	const notice = readFileSync("src/respond/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
 	await writeAtomically(`${TARGET}/python_stdlib.zip`, [library]);
 	await writeAtomically(`${TARGET}/pyodide.js`, [
 		`/* ${notice}*/\nvar GIMPS_NODE_PYTHON = ${JSON.stringify({ files, lock })};\n`,

@@ -2,8 +2,8 @@
 // and how fast it tries factors. Prints a table or JSON on stdout, and stores nothing.
 import { availableParallelism, cpus } from "node:os";
 import { plural } from "../common/plural.ts";
-import { SHARED_OPTIONS } from "../daemon/config/options.ts";
-import { optionGroup } from "../daemon/config/reading.ts";
+import { SHARED_OPTIONS } from "../options/options.ts";
+import { optionGroup } from "../options/reading.ts";
 import type { BenchRow, KernelReport } from "../engine/engine.ts";
 import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../engine/measure.ts";

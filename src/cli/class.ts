@@ -6,9 +6,9 @@
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
-import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
-import { type Config, environmentName, optionGroup, readConfig } from "../daemon/config/reading.ts";
-import * as parse from "../daemon/config/values.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../options/options.ts";
+import { type Config, environmentName, optionGroup, readConfig } from "../options/reading.ts";
+import * as parse from "../options/values.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Classroom } from "../teaching/classroom/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../teaching/classroom/programs.ts";

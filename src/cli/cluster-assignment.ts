@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { UsageError } from "../daemon/config/reading.ts";
+import { UsageError } from "../options/reading.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { type Assignment, isUnreported, writeStarter } from "../teaching/assignment.ts";
 import type { ClusterOutput } from "../cluster/cluster.ts";

@@ -10,12 +10,12 @@ import {
 	type ClusterConfig,
 	clusterPort,
 	SHARED_OPTIONS,
-} from "../daemon/config/options.ts";
-import { gatherOptions, UsageError } from "../daemon/config/reading.ts";
-import type { WatchedNodes } from "../daemon/http/nodes.ts";
-import { type Dashboard, startClusterHttp } from "../daemon/http/serve.ts";
-import { withLocalhost } from "../daemon/http/server-url.ts";
-import type { Host, VisitorsOptions } from "../daemon/http/visitors.ts";
+} from "../options/options.ts";
+import { gatherOptions, UsageError } from "../options/reading.ts";
+import type { WatchedNodes } from "../http/nodes.ts";
+import { type Dashboard, startClusterHttp } from "../http/serve.ts";
+import { withLocalhost } from "../http/server-url.ts";
+import type { Host, VisitorsOptions } from "../http/visitors.ts";
 import type { Assignment } from "../teaching/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../cluster/cluster.ts";
 import type { Classroom } from "../teaching/classroom/classroom.ts";
@@ -34,7 +34,7 @@ import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, nodeCommand }
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
-import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
+import { warnIfDashboardIsOpen } from "../options/password.ts";
 
 /**
  * The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do
@@ -286,7 +286,7 @@ async function openVisitors(
 ) {
 	const { from, to } = config;
 	if (ports.length === 0) return undefined;
-	const { forwardUpgrade, startVisitors } = await import("../daemon/http/visitors.ts");
+	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
 	const attend =

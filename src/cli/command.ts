@@ -1,5 +1,5 @@
 // What the files of all commands share: defineCommand(), which turns a table of options into a command for yargs, and
-// common arguments and error texts. yargs only splits the command line into strings; daemon/config/reading.ts parses
+// common arguments and error texts. yargs only splits the command line into strings; options/reading.ts parses
 // them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
 import {
@@ -9,8 +9,8 @@ import {
 	parseOption,
 	readConfig,
 	UsageError,
-} from "../daemon/config/reading.ts";
-import { path } from "../daemon/config/values.ts";
+} from "../options/reading.ts";
+import { path } from "../options/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { shellWord } from "../common/shell-word.ts";
 

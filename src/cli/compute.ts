@@ -5,9 +5,9 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
-import { SHARED_OPTIONS } from "../daemon/config/options.ts";
-import { type Config, optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { integer, path } from "../daemon/config/values.ts";
+import { SHARED_OPTIONS } from "../options/options.ts";
+import { type Config, optionGroup, UsageError } from "../options/reading.ts";
+import { integer, path } from "../options/values.ts";
 import type {
 	Engine,
 	FactorProgress,

@@ -2,11 +2,11 @@
 // addresses. It does not start or stop their processes.
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
-import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
-import { optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { httpRoots } from "../daemon/config/values.ts";
-import { startClusterHttp } from "../daemon/http/serve.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../options/options.ts";
+import { warnIfDashboardIsOpen } from "../options/password.ts";
+import { optionGroup, UsageError } from "../options/reading.ts";
+import { httpRoots } from "../options/values.ts";
+import { startClusterHttp } from "../http/serve.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { findDashboards } from "./cluster-note.ts";
 import { defineCommand } from "./command.ts";

@@ -2,9 +2,9 @@
 // them through the control channel, which only the folder's owner can open.
 import { setTimeout as delay } from "node:timers/promises";
 import { remoteHolder } from "../storage/folder-lease.ts";
-import { channelOf, connectHttp, isListening } from "../daemon/control/channel.ts";
-import { nodesIn } from "../daemon/control/occupants.ts";
-import type { WatchedNodes } from "../daemon/http/nodes.ts";
+import { channelOf, connectHttp, isListening } from "../control/channel.ts";
+import { nodesIn } from "../control/occupants.ts";
+import type { WatchedNodes } from "../http/nodes.ts";
 import { isClosed } from "./local-nodes.ts";
 
 const POLL_INTERVAL_MS = 1_000;

@@ -4,9 +4,9 @@
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
-import { hasMarker } from "../daemon/control/markers.ts";
-import { describeWhereabouts, findOccupants, isRunning, type Occupant } from "../daemon/control/occupants.ts";
-import { formatShare } from "../daemon/state/describe/running-tests.ts";
+import { hasMarker } from "../control/markers.ts";
+import { describeWhereabouts, findOccupants, isRunning, type Occupant } from "../control/occupants.ts";
+import { formatShare } from "../status/describe/running-tests.ts";
 import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { savedShares } from "../engine/saved-work.ts";
 import { TestFolder } from "../daemon/compute/cards/test-folder.ts";

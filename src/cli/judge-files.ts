@@ -4,7 +4,7 @@
 import { existsSync, statSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import { sanitize } from "../common/printable-name.ts";
-import { UsageError } from "../daemon/config/reading.ts";
+import { UsageError } from "../options/reading.ts";
 import { CommandError, INTERRUPTED_EXIT_CODE, untilInterrupted } from "../platform/shutdown.ts";
 import { isFinished } from "../teaching/exercise/rules.ts";
 import { asDownload, readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";

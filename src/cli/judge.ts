@@ -3,10 +3,10 @@
 // pass. Ctrl-C also stops the processes that it has started. Given files instead of a command, it grades their
 // functions (judge-files.ts).
 import { sanitize } from "../common/printable-name.ts";
-import { NODE_OPTIONS } from "../daemon/config/options.ts";
+import { NODE_OPTIONS } from "../options/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { optionGroup, parseOption, UsageError } from "../daemon/config/reading.ts";
-import { integer, oneOf, path } from "../daemon/config/values.ts";
+import { optionGroup, parseOption, UsageError } from "../options/reading.ts";
+import { integer, oneOf, path } from "../options/values.ts";
 import { type Layout, LAYOUTS } from "../teaching/grading/layouts.ts";
 import {
 	CHECK_IDS,

@@ -1,8 +1,8 @@
 // The `known` command: imports lists of factors and tests that GIMPS publishes into a data folder, so that its nodes
 // need not repeat that work. It can be used while the nodes are running.
 import { excerpt } from "../common/printable-name.ts";
-import { checkRange, SHARED_OPTIONS } from "../daemon/config/options.ts";
-import { type Config, optionGroup } from "../daemon/config/reading.ts";
+import { checkRange, SHARED_OPTIONS } from "../options/options.ts";
+import { type Config, optionGroup } from "../options/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, isInvalid, ListParser } from "../gimps/known/list-parser.ts";

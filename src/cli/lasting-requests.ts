@@ -1,9 +1,9 @@
 // Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job that is
 // queued in Slurm or unreachable gets a marker file, which it reads when it next starts.
-import { type Answer, refuse, say } from "../daemon/control/channel.ts";
-import { hasMarker, type Marker, setMarker } from "../daemon/control/markers.ts";
-import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../daemon/control/occupants.ts";
-import { type Job, lastJobIn, storeJob } from "../daemon/control/slurm-queue.ts";
+import { type Answer, refuse, say } from "../control/channel.ts";
+import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
+import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
+import { type Job, lastJobIn, storeJob } from "../control/slurm-queue.ts";
 import { ask, labelled, type Selection } from "./local-nodes.ts";
 
 type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };

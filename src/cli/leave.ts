@@ -1,8 +1,8 @@
 // The `leave` and `drop` commands, with which the owner of a running node gives up work.
-import { parseOption, UsageError } from "../daemon/config/reading.ts";
-import { integer } from "../daemon/config/values.ts";
-import type { Answer } from "../daemon/control/channel.ts";
-import { hasMarker } from "../daemon/control/markers.ts";
+import { parseOption, UsageError } from "../options/reading.ts";
+import { integer } from "../options/values.ts";
+import type { Answer } from "../control/channel.ts";
+import { hasMarker } from "../control/markers.ts";
 import { savedShares } from "../engine/saved-work.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";

@@ -1,18 +1,18 @@
-// Selects the nodes and jobs in a data folder (its "occupants", daemon/control/occupants.ts) according to --node, and
-// sends them commands over the control channel (daemon/control/channel.ts).
+// Selects the nodes and jobs in a data folder (its "occupants", control/occupants.ts) according to --node, and
+// sends them commands over the control channel (control/channel.ts).
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { DATA_DIR_OPTION } from "../daemon/config/host-folder.ts";
-import { integer } from "../daemon/config/values.ts";
-import { type Answer, askNode, hasChannel, refuse, type Request } from "../daemon/control/channel.ts";
+import { DATA_DIR_OPTION } from "../options/host-folder.ts";
+import { integer } from "../options/values.ts";
+import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
 import {
 	describeWhereabouts,
 	findOccupants,
 	isRunning,
 	type Occupant,
 	type Place,
-} from "../daemon/control/occupants.ts";
+} from "../control/occupants.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";

@@ -1,15 +1,15 @@
 // The `pause` and `resume` commands, for nodes and for `gimps-node work`. Running processes get the request directly.
 // For `work` and for queued jobs, a marker file also applies it at the next start.
 import { join } from "node:path";
-import { type Answer, hasChannel, say } from "../daemon/control/channel.ts";
-import { hasMarker, setMarker } from "../daemon/control/markers.ts";
+import { type Answer, hasChannel, say } from "../control/channel.ts";
+import { hasMarker, setMarker } from "../control/markers.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
 import { deliver } from "./lasting-requests.ts";
 import { ask, describeNoNode, LOCAL_NODE_OPTIONS, select, textOfAnswers } from "./local-nodes.ts";
 import { checkFolder, currentStatus } from "./work/folder-report.ts";
-import { DATA_DIR } from "../daemon/control/work-files.ts";
+import { DATA_DIR } from "../control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";
 
 export const pauseCommand = define("pause", "Pause a node or a work folder until you resume it");

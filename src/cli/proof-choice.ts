@@ -2,8 +2,8 @@
 // is checked in about 1/2^n of the test's time, but the test must store 2^n intermediate values on disk. The power is
 // the default or the user's choice, lowered if disk space is short.
 import { dirname } from "node:path";
-import { optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { gib, integer } from "../daemon/config/values.ts";
+import { optionGroup, UsageError } from "../options/reading.ts";
+import { gib, integer } from "../options/values.ts";
 import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
 import { type Patience, planProof } from "../engine/proof-space.ts";

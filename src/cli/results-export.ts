@@ -4,8 +4,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { plural } from "../common/plural.ts";
-import { type Config, flagOption, optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { path } from "../daemon/config/values.ts";
+import { type Config, flagOption, optionGroup, UsageError } from "../options/reading.ts";
+import { path } from "../options/values.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
 import { ExportFolder, filesOf } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
@@ -22,7 +22,7 @@ import type { NodeFolders } from "./export/own-folders.ts";
 import { ProofSource } from "./export/proof-source.ts";
 import type { Selection, StoredResult } from "./export/stored-results.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
-import { DATA_DIR } from "../daemon/control/work-files.ts";
+import { DATA_DIR } from "../control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";
 
 const { user, computer, autoprimenet } = WORK_OPTIONS;

@@ -5,8 +5,8 @@
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../daemon/config/options.ts";
-import { type Config, flagOption, optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { checkRange, NODE_OPTIONS, SHARED_OPTIONS } from "../options/options.ts";
+import { type Config, flagOption, optionGroup, UsageError } from "../options/reading.ts";
 import { shortKey } from "../daemon/logging/log-lines.ts";
 import { gimpsRecordResult, isComputedByOthers } from "../gimps/result.ts";
 import { readRunDetails } from "../gimps/run-details.ts";

@@ -1,9 +1,9 @@
 // The `torture` command: a stress test that checks whether this machine computes reliably. Prints a report on stdout
 // and progress on stderr, and stores nothing.
 import { plural } from "../common/plural.ts";
-import { SHARED_OPTIONS } from "../daemon/config/options.ts";
-import { optionGroup } from "../daemon/config/reading.ts";
-import { decimal, workerCount } from "../daemon/config/values.ts";
+import { SHARED_OPTIONS } from "../options/options.ts";
+import { optionGroup } from "../options/reading.ts";
+import { decimal, workerCount } from "../options/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
 import { logicalCores } from "../platform/resources.ts";

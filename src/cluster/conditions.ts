@@ -3,8 +3,8 @@
 // links. This class only passes the conditions on; each node, or the relay for a user's program, applies them to the
 // node's messages (peer/link-conditioner.ts).
 import type { ConditionerMessage } from "../peer/link-conditioner.ts";
-import { type AssignmentState, type ClusterState, MAX_DELAY_MS, type Lesson } from "../daemon/http/contract.ts";
-import type { NodeAddress } from "../daemon/http/nodes.ts";
+import { type AssignmentState, type ClusterState, MAX_DELAY_MS, type Lesson } from "../http/contract.ts";
+import type { NodeAddress } from "../http/nodes.ts";
 import type { Member } from "./node-process.ts";
 
 export abstract class ClusterConditions {

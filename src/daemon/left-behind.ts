@@ -3,7 +3,7 @@
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { findOccupants } from "./control/occupants.ts";
+import { findOccupants } from "../control/occupants.ts";
 
 /** Lists the sibling folders with saved tests that no node or queued job will resume. */
 export async function foldersLeftBehind(ownFolder: string): Promise<string[]> {

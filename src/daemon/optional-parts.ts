@@ -1,14 +1,14 @@
 // Lazily loads the code for --join and --respond, so that nodes without those options start faster.
 import type { DhtPackage } from "hyperdht";
 import { parseAddress } from "../common/address.ts";
-import { type NodeConfig, PUBLIC_NETWORK } from "./config/options.ts";
+import { type NodeConfig, PUBLIC_NETWORK } from "../options/options.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import type { TransportOptions } from "../net/transport.ts";
 import type { Input } from "../search/core/events.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import type { Respond } from "../protocol/respond.ts";
 import type { Emit } from "./logging/events.ts";
-import type { GuardedRespond } from "./respond/respond-file.ts";
+import type { GuardedRespond } from "../respond/respond-file.ts";
 import type { Identity } from "../storage/identity.ts";
 
 interface SwarmDependencies {
@@ -67,7 +67,7 @@ export async function protectRespond(
 	isStopping: () => boolean,
 ): Promise<GuardedRespond | undefined> {
 	if (respond === undefined) return undefined;
-	const { guarded, withReloading } = await import("./respond/respond-file.ts");
+	const { guarded, withReloading } = await import("../respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
 	// The function was passed through the library API, so there is no file to reload.
 	return guarded(respond, "the respond option", (problem) => emit("respond-failed", problem));

@@ -1,14 +1,14 @@
 // The types of a node's components, which daemon.ts creates and passes to timers.ts and daemon-handle.ts.
-import type { NodeConfig } from "./config/options.ts";
-import type { OwnerControl } from "./control/handlers/owner-control.ts";
+import type { NodeConfig } from "../options/options.ts";
+import type { OwnerControl } from "./commands/owner-control.ts";
 import type { DaemonNode } from "./create-node.ts";
 import type { HttpServers } from "./http-servers.ts";
-import type { OwnStatus } from "./own-status.ts";
-import type { UserOutput } from "./respond/user-output.ts";
-import type { Club } from "./state/collect/club.ts";
-import type { Members } from "./state/collect/members.ts";
-import type { NodeView } from "./state/node-view.ts";
-import type { Self } from "./state/collect/labels.ts";
+import type { OwnStatus } from "./club/own-status.ts";
+import type { UserOutput } from "../respond/user-output.ts";
+import type { Club } from "./club/club.ts";
+import type { Members } from "./club/members.ts";
+import type { NodeView } from "../status/node-view.ts";
+import type { Self } from "./peers/labels.ts";
 
 export interface Parts {
 	readonly config: NodeConfig;

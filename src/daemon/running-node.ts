@@ -1,8 +1,8 @@
 // Keeps one node running, for `gimps-node run` and for the library. It starts the daemon (daemon.ts), and restarts it
 // if the node needs a new signing key or its disk was remounted. It stops the node on request, when the search range is
 // finished, or when the data folder becomes inaccessible.
-import type { NodeConfig } from "./config/options.ts";
-import type { NodeState } from "./state/node-state.ts";
+import type { NodeConfig } from "../options/options.ts";
+import type { NodeState } from "../status/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Dependencies, startDaemon } from "./daemon.ts";
 import type { Daemon } from "./daemon-handle.ts";
@@ -46,7 +46,7 @@ export function runNode(
 	const respond =
 		file === null
 			? dependencies.respond
-			: import("./respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
+			: import("../respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);

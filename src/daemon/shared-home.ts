@@ -7,8 +7,8 @@ import { waitUntil } from "../platform/wait-until.ts";
 import { lockHolder } from "../storage/data-folder.ts";
 import { remoteHolder } from "../storage/folder-lease.ts";
 import { StorageError } from "../storage/types.ts";
-import { DEFAULT_DATA_DIR, hostFolder } from "./config/host-folder.ts";
-import type { NodeConfig } from "./config/options.ts";
+import { DEFAULT_DATA_DIR, hostFolder } from "../options/host-folder.ts";
+import type { NodeConfig } from "../options/options.ts";
 import { nodeFolder } from "./create-node.ts";
 
 /**

@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import { didYouMean } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
-import { UsageError } from "../daemon/config/reading.ts";
+import { UsageError } from "../options/reading.ts";
 import type { EventBus, EventName, NodeEvents } from "../daemon/logging/events.ts";
 import { LOG_LINES } from "../daemon/logging/log-lines.ts";
 

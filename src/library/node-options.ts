@@ -1,4 +1,4 @@
-// Generated from NODE_OPTIONS in daemon/config/options.ts. After a change there, run
+// Generated from NODE_OPTIONS in options/options.ts. After a change there, run
 //   npx vitest run test/library/node-options.test.ts --update
 
 type EitherCase<Word extends string> = Word | Uppercase<Word>;

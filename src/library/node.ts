@@ -2,14 +2,14 @@
 // the signals and the terminal. docs/reference/library.md has an example.
 import "./check-node-version.ts";
 import { describeValue } from "../common/describe-value.ts";
-import { checkNode, NODE_OPTIONS, type NodeConfig } from "../daemon/config/options.ts";
-import { readProperties, withPropertyNames } from "../daemon/config/properties.ts";
-import { UsageError } from "../daemon/config/reading.ts";
+import { checkNode, NODE_OPTIONS, type NodeConfig } from "../options/options.ts";
+import { readProperties, withPropertyNames } from "../options/properties.ts";
+import { UsageError } from "../options/reading.ts";
 import type { NodeAddresses } from "../daemon/addresses.ts";
 import { EventBus, type NodeEvents } from "../daemon/logging/events.ts";
 import { logEvents, type Logger } from "../daemon/logging/event-log.ts";
 import { runNode } from "../daemon/running-node.ts";
-import type { NodeState } from "../daemon/state/node-state.ts";
+import type { NodeState } from "../status/node-state.ts";
 import { withFreePort } from "../platform/any-port.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { isOptionsObject } from "./arguments.ts";

@@ -2,7 +2,7 @@
 // (model/network.ts), and renders one of its views from it. The URL's fragment names the view, so that links and the
 // browser's back button work.
 import { render } from "preact";
-import { bestInformed } from "../daemon/state/describe/other-nodes.ts";
+import { bestInformed } from "../status/describe/other-nodes.ts";
 import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { classes, throttle } from "./common/ui.tsx";

@@ -9,7 +9,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { bindingOf, secure } from "../../src/net/handshake.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 import { idOfKey, KeyProof } from "../../src/protocol/links/key-proof.ts";

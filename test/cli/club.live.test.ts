@@ -3,7 +3,7 @@ import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { parseInvitation } from "../../src/cli/club/invitation.ts";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { readPublicKey } from "../../src/storage/identity.ts";
 import { freePorts } from "../helpers/ports.ts";

@@ -2,11 +2,11 @@
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished } from "vitest";
-import { startNodeHttp } from "../../src/daemon/http/serve.ts";
+import { startNodeHttp } from "../../src/http/serve.ts";
 import { type NodeOptions, type StartedNode, startNode } from "../../src/library/node.ts";
 import { processStat } from "../../src/platform/process-stat.ts";
 import { TestBed } from "../helpers/test-bed.ts";
-import { FakeNode } from "../daemon/http/fake-node.ts";
+import { FakeNode } from "../http/fake-node.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../web/browser.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 import { skipFor } from "../helpers/skip.ts";

@@ -2,7 +2,7 @@
 import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { findOccupants } from "../../src/daemon/control/occupants.ts";
+import { findOccupants } from "../../src/control/occupants.ts";
 import { savedShares } from "../../src/engine/saved-work.ts";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";

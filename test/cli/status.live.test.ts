@@ -4,9 +4,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { expect, it } from "vitest";
-import type { TestingState } from "../../src/daemon/logging/observations.ts";
-import { startClusterHttp, startNodeHttp } from "../../src/daemon/http/serve.ts";
-import { IDLE, FakeNode } from "../daemon/http/fake-node.ts";
+import type { TestingState } from "../../src/status/observations.ts";
+import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { IDLE, FakeNode } from "../http/fake-node.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 

@@ -1,8 +1,8 @@
 // Cutting and reconnecting the links of a cluster, without any processes.
 import { expect, test } from "vitest";
 import { Cluster } from "../../src/cluster/cluster.ts";
-import { CLUSTER_OPTIONS } from "../../src/daemon/config/options.ts";
-import { readConfig } from "../../src/daemon/config/reading.ts";
+import { CLUSTER_OPTIONS } from "../../src/options/options.ts";
+import { readConfig } from "../../src/options/reading.ts";
 
 test("reconnecting a node with itself leaves its cut links alone", () => {
 	const slots = Array.from({ length: 64 }, (_, index) => ({ port: 5001 + index, http: 10_000 + index }));

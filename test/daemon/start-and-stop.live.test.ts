@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
-import { readRespond, withReloading } from "../../src/daemon/respond/respond-file.ts";
+import { readRespond, withReloading } from "../../src/respond/respond-file.ts";
 import { KnownStore } from "../../src/gimps/known/known-store.ts";
 import { startNode } from "../../src/library/node.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";

@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, renameSync, symlinkSync, 
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { attempt } from "../../src/common/attempt.ts";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { QUICK_START, DaemonProcess, type LogLine } from "../helpers/daemon-process.ts";
 import { descendants } from "../helpers/process-tree.ts";
 import { FAKETIME } from "../helpers/shared-disk.ts";

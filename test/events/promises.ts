@@ -2,7 +2,7 @@
 // of itself, every result is there once with its proof, and every warning had a cause.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { candidatesBetween, hasProof, PRIMES, type ResultLine } from "./arithmetic.ts";
 import { jsonLines, type Machine } from "./machine.ts";
 import type { EventName } from "./schedule.ts";

@@ -5,7 +5,7 @@ import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { QUICK, CLI, type DaemonProcess } from "./daemon-process.ts";
 import type { TestBed } from "./test-bed.ts";
 import { HttpClient, NetworkLab } from "./network-lab.ts";

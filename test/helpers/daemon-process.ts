@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { until } from "./until.ts";
 
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));

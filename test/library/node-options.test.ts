@@ -1,10 +1,10 @@
 // Generates the types and doc comments of startNode()'s options from the table that also feeds the
 // command line. A mapped type could not carry the help texts into an editor.
 import { expect, it } from "vitest";
-import { NODE_OPTIONS } from "../../src/daemon/config/options.ts";
-import { respellOptions, toCamelCase, type TypedOptions } from "../../src/daemon/config/properties.ts";
+import { NODE_OPTIONS } from "../../src/options/options.ts";
+import { respellOptions, toCamelCase, type TypedOptions } from "../../src/options/properties.ts";
 
-const HEADER = `// Generated from NODE_OPTIONS in daemon/config/options.ts. After a change there, run
+const HEADER = `// Generated from NODE_OPTIONS in options/options.ts. After a change there, run
 //   npx vitest run test/library/node-options.test.ts --update
 
 type EitherCase<Word extends string> = Word | Uppercase<Word>;

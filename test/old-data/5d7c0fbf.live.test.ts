@@ -3,7 +3,7 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import type { ClusterState } from "../../src/daemon/http/contract.ts";
+import type { ClusterState } from "../../src/http/contract.ts";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { preloadArgs } from "../cli/gimps-node.ts";
 import { freePorts } from "../helpers/ports.ts";

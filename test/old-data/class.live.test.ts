@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { ClusterState } from "../../src/daemon/http/contract.ts";
+import type { ClusterState } from "../../src/http/contract.ts";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { TestBed } from "../helpers/test-bed.ts";

@@ -2,7 +2,7 @@
 // all of whose numbers differ.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { createNodeMetrics } from "../../src/daemon/http/metrics.ts";
+import { createNodeMetrics } from "../../src/http/metrics.ts";
 import node from "./metrics-node.json" with { type: "json" };
 
 it("the metrics of a fixed state have their released values", async () => {

@@ -1,9 +1,9 @@
 // The types that other programs depend on. declarations.ts lists everything that can be reached
 // from here.
 import type { WorkStatus } from "../../src/cli/work/status-file.ts";
-import type { ClusterState } from "../../src/daemon/http/contract.ts";
-import type { LogEntry, SeenFinds } from "../../src/daemon/logging/observations.ts";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { ClusterState } from "../../src/http/contract.ts";
+import type { LogEntry, SeenFinds } from "../../src/status/observations.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import type { NodeEvents } from "../../src/library/node.ts";
 import type { Respond, Routine } from "../../src/protocol/respond.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
-import { readConfig } from "../../src/daemon/config/reading.ts";
+import { readConfig } from "../../src/options/reading.ts";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { TestBed } from "../helpers/test-bed.ts";

@@ -5,12 +5,12 @@
 import { pathToFileURL } from "node:url";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
-import type { Options } from "../../src/daemon/config/reading.ts";
+import type { Options } from "../../src/options/reading.ts";
 import { logicalCores } from "../../src/platform/resources.ts";
 import { LOG_LINES } from "../../src/daemon/logging/log-lines.ts";
-import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/daemon/http/contract.ts";
-import { createNodeMetrics } from "../../src/daemon/http/metrics.ts";
-import { IDLE, FakeNode } from "../daemon/http/fake-node.ts";
+import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
+import { createNodeMetrics } from "../../src/http/metrics.ts";
+import { IDLE, FakeNode } from "../http/fake-node.ts";
 
 interface Option {
 	/** The value if the option is not given. */

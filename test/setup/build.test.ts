@@ -8,7 +8,7 @@ test.each([
 	["test/protocol/rates.test.ts", []],
 	["test/kernels/passes.test.ts", ["kernels"]],
 	["test/net/lines.live.test.ts", ["cli", "kernels", "python"]],
-	["test/daemon/http/password.live.test.ts", null],
+	["test/http/password.live.test.ts", null],
 ])("%s waits only for the build of %j", (file, folders) => {
 	expect(foldersToBuild(root, [file])).toEqual(folders);
 });

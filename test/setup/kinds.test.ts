@@ -14,7 +14,7 @@ const LIVE_SOURCES = [
 	"src/daemon/running-node.ts",
 	"src/engine/create-engine.ts",
 	"src/engine/measure.ts",
-	"src/daemon/http/serve.ts",
+	"src/http/serve.ts",
 	"src/teaching/judge/this-machine.ts",
 	"src/library/engine.ts",
 	"src/library/node.ts",

@@ -3,8 +3,8 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { SeenFinds } from "../../src/daemon/logging/observations.ts";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { SeenFinds } from "../../src/status/observations.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { DaemonProcess, ROOT } from "../helpers/daemon-process.ts";
 import { descendants } from "../helpers/process-tree.ts";
 import type { ProbeReport } from "./probe.ts";

@@ -44,7 +44,7 @@ const MAX_GROWTH = 0.05;
 const MIB = 1_048_576;
 /** From the difference of two heap snapshots. */
 const BYTES_PER_KEPT_MESSAGE = 150;
-/** src/daemon/logging/finds.ts keeps 256 messages for each of 50 records of three kinds. */
+/** src/status/finds.ts keeps 256 messages for each of 50 records of three kinds. */
 const MAX_KEPT_MESSAGES = 3 * 50 * 256;
 
 interface Metric {

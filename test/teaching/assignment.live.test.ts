@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { AssignmentState, ClusterState } from "../../src/daemon/http/contract.ts";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { AssignmentState, ClusterState } from "../../src/http/contract.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { createPortAllocator } from "../../src/platform/free-ports.ts";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";

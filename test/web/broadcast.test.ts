@@ -1,7 +1,7 @@
 // How the spread of a message is reconstructed from the nodes' logs, and what follows from cut
 // links, without a browser.
 import { describe, expect, test } from "vitest";
-import type { Find } from "../../src/daemon/logging/merge-finds.ts";
+import type { Find } from "../../src/status/merge-finds.ts";
 import { type Broadcast, broadcastOf, hasMissed, informedNodes } from "../../src/web/gossip/broadcast.ts";
 import { countCuts, reachableNodes } from "../../src/web/gossip/reachability.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { startClusterHttp } from "../../src/daemon/http/serve.ts";
+import { startClusterHttp } from "../../src/http/serve.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";

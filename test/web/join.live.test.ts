@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import type { NodeState } from "../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";

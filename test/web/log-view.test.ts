@@ -1,6 +1,6 @@
 // The dashboard's logs and its header, without a browser: which rows are shown, and what the nodes agree on.
 import { expect, test } from "vitest";
-import { readState } from "../../src/daemon/state/reading.ts";
+import { readState } from "../../src/status/reading.ts";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
 import { connectivityOf, findMiscredited } from "../../src/web/model/agreement.ts";
 import { LogView } from "../../src/web/model/log-view.ts";

@@ -1,11 +1,11 @@
 // The page's model of the network, without a browser: how it reads states, logs and events.
 import { describe, expect, test } from "vitest";
-import { longTests, stageVerb } from "../../src/daemon/state/describe/running-tests.ts";
-import { readLine } from "../../src/daemon/state/message-entries.ts";
+import { longTests, stageVerb } from "../../src/status/describe/running-tests.ts";
+import { readLine } from "../../src/status/message-entries.ts";
 import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geometry.ts";
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
-import { readState } from "../../src/daemon/state/reading.ts";
+import { readState } from "../../src/status/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
 const INVALID_VALUES: readonly unknown[] = [

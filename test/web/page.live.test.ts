@@ -4,12 +4,12 @@ import { subscribe } from "node:diagnostics_channel";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readPageFile } from "../../src/daemon/http/page-files.ts";
-import { startClusterHttp, startNodeHttp } from "../../src/daemon/http/serve.ts";
+import { readPageFile } from "../../src/http/page-files.ts";
+import { startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
-import { startFakeNetwork, type FakeNetwork } from "../daemon/http/fake-network.ts";
-import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../daemon/http/fake-node.ts";
+import { startFakeNetwork, type FakeNetwork } from "../http/fake-network.ts";
+import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../http/fake-node.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 /**

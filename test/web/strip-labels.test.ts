@@ -1,6 +1,6 @@
 // The labels under the strip of exponents, for ranges of every size and position.
 import { expect, it } from "vitest";
-import { stripBounds, stripState } from "../../src/daemon/state/collect/strip.ts";
+import { stripBounds, stripState } from "../../src/daemon/state/strip.ts";
 import { stripLabels } from "../../src/web/search/geometry.ts";
 
 function labels(from: number, to: number, width: number) {

@@ -5,7 +5,7 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
-import * as parse from "../../daemon/config/values.ts";
+import * as parse from "../../options/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";

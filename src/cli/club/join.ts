@@ -2,7 +2,7 @@
 // own options override. It then runs the node or installs it as a service.
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
+import { checkNode, NODE_OPTIONS } from "../../options/options.ts";
 import {
 	type Config,
 	flagOption,
@@ -10,8 +10,8 @@ import {
 	optionGroup,
 	readConfig,
 	readSecrets,
-} from "../../daemon/config/reading.ts";
-import { integer } from "../../daemon/config/values.ts";
+} from "../../options/reading.ts";
+import { integer } from "../../options/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
 import { withFreePort } from "../../platform/any-port.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { memberNames } from "../../common/member-names.ts";
 import { sanitize } from "../../common/printable-name.ts";
-import type { Occupant } from "../../daemon/control/occupants.ts";
+import type { Occupant } from "../../control/occupants.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
 import { readPublicKey } from "../../storage/identity.ts";
 import { DatabaseReader } from "../../storage/reader.ts";

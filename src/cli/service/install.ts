@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:
 import { tmpdir } from "node:os";
 import { delimiter, dirname, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { parseOption, UsageError } from "../../daemon/config/reading.ts";
-import { oneOf } from "../../daemon/config/values.ts";
+import { parseOption, UsageError } from "../../options/reading.ts";
+import { oneOf } from "../../options/values.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { waitUntil } from "../../platform/wait-until.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { readFileSync } from "../../platform/retrying-files.ts";
 import { nodeFoldersIn } from "../../storage/idle-folders.ts";
-import { DATA_DIR } from "../../daemon/control/work-files.ts";
+import { DATA_DIR } from "../../control/work-files.ts";
 import type { ServiceKind } from "./manager.ts";
 import type { Report } from "./report.ts";
 

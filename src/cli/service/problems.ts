@@ -3,7 +3,7 @@
 import { existsSync, statfsSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { sanitize } from "../../common/printable-name.ts";
-import { UsageError } from "../../daemon/config/reading.ts";
+import { UsageError } from "../../options/reading.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { VERSION } from "../../platform/version.ts";
 import { managerOf } from "./managers.ts";

@@ -2,7 +2,7 @@
 // options (install.ts). When the system then starts it, it runs as the service (start.ts).
 import { resolve } from "node:path";
 import type { Argv } from "yargs";
-import { environmentName, gatherOptions, type Options, readSecrets, UsageError } from "../../daemon/config/reading.ts";
+import { environmentName, gatherOptions, type Options, readSecrets, UsageError } from "../../options/reading.ts";
 import { switchOption } from "../command.ts";
 import type { Run, Service } from "./types.ts";
 

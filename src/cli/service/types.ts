@@ -1,6 +1,6 @@
 // The types with which a command (run, join, work or dht) describes itself to service.ts, so that --service can install
 // it as a system service.
-import type { Options } from "../../daemon/config/reading.ts";
+import type { Options } from "../../options/reading.ts";
 import type { ServiceKind } from "./manager.ts";
 
 export interface Service {

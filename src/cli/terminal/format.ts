@@ -1,5 +1,5 @@
 // Formats durations, such as "3 h 12 min", for terminal output.
-import { hasEstimate } from "../../daemon/state/describe/running-tests.ts";
+import { hasEstimate } from "../../status/describe/running-tests.ts";
 
 /** Formats a duration in its largest unit and, unless that count is 0, the next one: "3 h 12 min". */
 export function duration(seconds: number): string {

@@ -1,10 +1,10 @@
 // The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes, the primes that
 // they find and their logs, and redraws the screen whenever one of them changes. cluster-picture.ts does the layout.
 import { sanitize } from "../../common/printable-name.ts";
-import type { ClusterNode } from "../../daemon/http/contract.ts";
-import type { NodeState } from "../../daemon/state/node-state.ts";
-import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
-import type { Dashboard } from "../../daemon/http/serve.ts";
+import type { ClusterNode } from "../../http/contract.ts";
+import type { NodeState } from "../../status/node-state.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
 import type { ClusterConditions } from "../../cluster/conditions.ts";
 import { defaultName } from "../../common/node-names.ts";

@@ -1,10 +1,10 @@
 // Lays out the overview of a shared search (its progress, members and tests) as text for `gimps-node status`.
-// daemon/state/describe/overview.ts supplies the content. A club is the group of nodes that share the search.
+// status/describe/overview.ts supplies the content. A club is the group of nodes that share the search.
 import { sanitize } from "../../common/printable-name.ts";
-import type { OverviewTable } from "../../daemon/state/describe/overview-parts.ts";
-import { overviewOf } from "../../daemon/state/describe/overview.ts";
-import { connectionTable } from "../../daemon/state/describe/summary.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import type { OverviewTable } from "../../status/describe/overview-parts.ts";
+import { overviewOf } from "../../status/describe/overview.ts";
+import { connectionTable } from "../../status/describe/summary.ts";
+import type { ShownState } from "../../status/reading.ts";
 import { pad, stringWidth } from "./text-width.ts";
 
 type Overview = ReturnType<typeof overviewOf>;

@@ -5,13 +5,13 @@
 // share a search; overview-lines.ts lays out its overview.
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
-import { addressTable, describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
-import { bestInformed, otherReservations } from "../../daemon/state/describe/other-nodes.ts";
-import { formatCount, formatTime } from "../../daemon/state/describe/overview-parts.ts";
-import { isClubMember } from "../../daemon/state/describe/overview.ts";
-import { describeStage, formatShare, hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
-import { describeActivity, describeLargest, describePeers, finderLabel } from "../../daemon/state/describe/summary.ts";
-import { readState, type ShownState } from "../../daemon/state/reading.ts";
+import { addressTable, describeMissingPeers } from "../../status/describe/addresses.ts";
+import { bestInformed, otherReservations } from "../../status/describe/other-nodes.ts";
+import { formatCount, formatTime } from "../../status/describe/overview-parts.ts";
+import { isClubMember } from "../../status/describe/overview.ts";
+import { describeStage, formatShare, hasEstimate, longTests } from "../../status/describe/running-tests.ts";
+import { describeActivity, describeLargest, describePeers, finderLabel } from "../../status/describe/summary.ts";
+import { readState, type ShownState } from "../../status/reading.ts";
 import { duration, timeToGo } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
 import { pad, stringWidth, truncate } from "./text-width.ts";

@@ -2,7 +2,7 @@
 // colours.
 import { spawnSync } from "node:child_process";
 import { styleText } from "node:util";
-import type { LOG_FORMATS } from "../../daemon/config/options.ts";
+import type { LOG_FORMATS } from "../../options/options.ts";
 import { processStat } from "../../platform/process-stat.ts";
 
 interface Output {

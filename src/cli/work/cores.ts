@@ -2,13 +2,13 @@
 // threads for it.
 import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
-import { checkCores } from "../../daemon/config/cores.ts";
-import type { Config } from "../../daemon/config/reading.ts";
+import { checkCores } from "../../options/cores.ts";
+import type { Config } from "../../options/reading.ts";
 import { divideCores } from "../../engine/cores.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
-import { DATA_DIR } from "../../daemon/control/work-files.ts";
+import { DATA_DIR } from "../../control/work-files.ts";
 import { type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;

@@ -3,7 +3,7 @@
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { DATA_DIR } from "../../daemon/control/work-files.ts";
+import { DATA_DIR } from "../../control/work-files.ts";
 
 export interface Leftover {
 	readonly exponent: number;

@@ -1,9 +1,9 @@
 // The options of `gimps-node work`, and the parsers that only they need.
-import { CORES_OPTION } from "../../daemon/config/cores.ts";
-import { SHARED_OPTIONS } from "../../daemon/config/options.ts";
-import { PAUSE_OPTIONS } from "../../daemon/config/pauses.ts";
-import { flagOption, optionGroup } from "../../daemon/config/reading.ts";
-import { integer, nodeName, path, shellCommand, workerCount } from "../../daemon/config/values.ts";
+import { CORES_OPTION } from "../../options/cores.ts";
+import { SHARED_OPTIONS } from "../../options/options.ts";
+import { PAUSE_OPTIONS } from "../../options/pauses.ts";
+import { flagOption, optionGroup } from "../../options/reading.ts";
+import { integer, nodeName, path, shellCommand, workerCount } from "../../options/values.ts";
 import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../proof-choice.ts";
 

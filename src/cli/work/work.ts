@@ -2,10 +2,10 @@
 // Results go to results.json.txt and to stdout. With --primenet, the program AutoPrimeNet fetches assignments and
 // uploads results. Ctrl-C saves the work, and the same command resumes it.
 import { join } from "node:path";
-import { type Config, UsageError } from "../../daemon/config/reading.ts";
-import { refuse, say, serveChannel } from "../../daemon/control/channel.ts";
-import { createPauses } from "../../daemon/control/pauses.ts";
-import { noteJob } from "../../daemon/control/slurm-queue.ts";
+import { type Config, UsageError } from "../../options/reading.ts";
+import { refuse, say, serveChannel } from "../../control/channel.ts";
+import { createPauses } from "../../control/pauses.ts";
+import { noteJob } from "../../control/slurm-queue.ts";
 import { runOnPrime } from "../../daemon/compute/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower, MIN_ACCEPTED_POWER } from "../../engine/proof-power.ts";
@@ -32,12 +32,12 @@ import type { OnState } from "../service/types.ts";
 import { withEngine } from "../with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
 import { withCores } from "./cores.ts";
-import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
+import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
 import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
-import { hoursPerDay } from "../../daemon/config/hours.ts";
+import { hoursPerDay } from "../../options/hours.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;

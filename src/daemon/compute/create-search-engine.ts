@@ -1,5 +1,5 @@
 // Chooses the engine for a node's search. The code for running external GIMPS programs is loaded only with --program.
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "../../options/options.ts";
 import { createEngine } from "../../engine/create-engine.ts";
 import type { Emit } from "../logging/events.ts";
 import type { ProgramEngineOptions } from "./cards/program-engine.ts";

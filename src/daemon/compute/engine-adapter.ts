@@ -6,10 +6,10 @@
 //   has an engine of its own, so that it and the search do not wait for each other.
 // A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times; the final value (the
 // residue) shows whether 2^p - 1 is prime.
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "../../options/options.ts";
 import { checksumOfResult } from "../../engine/checksums.ts";
 import type { Engine, TestKind, TestResult, TriedElsewhere } from "../../engine/engine.ts";
-import type { TestingState } from "../logging/observations.ts";
+import type { TestingState } from "../../status/observations.ts";
 import type { Input } from "../../search/core/events.ts";
 import type { Verdict } from "../../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../../protocol/limits.ts";

@@ -6,7 +6,7 @@
 //   others have already looked for factors.
 // The lists can be long, so they are read in steps, between which the node handles messages.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "../../options/options.ts";
 import type { CoreDriver } from "../../search/core/create-driver.ts";
 import type { Input } from "../../search/core/events.ts";
 import { KnownStore, type ReportedWork } from "../../gimps/known/known-store.ts";

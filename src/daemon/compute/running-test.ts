@@ -1,7 +1,7 @@
 // Follows the progress of a test on the engine, and describes it for GET /state.
 import { EstimateCheck } from "../../common/remaining-time.ts";
 import type { OverallProgress, Stage, TestOptions, TestProgress } from "../../engine/engine.ts";
-import type { TestingState } from "../logging/observations.ts";
+import type { TestingState } from "../../status/observations.ts";
 
 export interface RunningTest {
 	readonly exponent: number;

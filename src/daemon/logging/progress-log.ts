@@ -1,6 +1,6 @@
 // Writes the progress of a node's search to the log, because finds are rare and a test may take months. If the node has
 // stopped making progress, each line reports how long it has been idle.
-import type { TestingState } from "./observations.ts";
+import type { TestingState } from "../../status/observations.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
 /**

@@ -5,8 +5,8 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Lesson } from "../../daemon/http/contract.ts";
-import type { Find } from "../../daemon/logging/merge-finds.ts";
+import type { Lesson } from "../../http/contract.ts";
+import type { Find } from "../../status/merge-finds.ts";
 import { numberOf, textOf } from "../../common/loose-json.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../../cluster/node-process.ts";

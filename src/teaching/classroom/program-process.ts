@@ -7,7 +7,7 @@ import { connect, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import { startProblem } from "./start-problem.ts";
-import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
+import { PASSWORD_VARIABLE } from "../../options/password.ts";
 
 const POLL_INTERVAL_MS = 50;
 const IS_WINDOWS = process.platform === "win32";

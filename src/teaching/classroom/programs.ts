@@ -4,7 +4,7 @@
 //   program -> AddressTranslator -> Relay -> AddressTranslator -> other program
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { startNodeHttp } from "../../daemon/http/serve.ts";
+import { startNodeHttp } from "../../http/serve.ts";
 import { readOutputLines } from "../../platform/output-lines.ts";
 import { type Member, type NodeEvents, type NodeProcess, waitForExit } from "../../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";

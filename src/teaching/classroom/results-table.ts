@@ -1,6 +1,6 @@
 // Formats results.csv, the teacher's spreadsheet of a class: one row per student, with the levels and rules passed and
 // the primes found. class-files.ts saves it.
-import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
 import { formatCsv } from "./csv.ts";
 import type { ClassData } from "./student-record.ts";
 

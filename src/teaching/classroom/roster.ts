@@ -2,7 +2,7 @@
 // disconnection, or a restart of either side.
 import { textOf } from "../../common/loose-json.ts";
 import { printableName } from "../../common/printable-name.ts";
-import type { Student as ShownStudent } from "../../daemon/http/contract.ts";
+import type { Student as ShownStudent } from "../../http/contract.ts";
 import type { JoinRequest } from "./messages.ts";
 import type { ObservedNode } from "./observed-node.ts";
 import type { StudentConnection } from "./student-connection.ts";

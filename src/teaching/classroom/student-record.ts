@@ -1,6 +1,6 @@
 // What a class remembers about each student. This is the format of class.json: fields may be added, but never renamed
 // or removed.
-import type { Find } from "../../daemon/logging/merge-finds.ts";
+import type { Find } from "../../status/merge-finds.ts";
 import * as s from "../../common/lenient.ts";
 
 /** What class.json stores about a student. */

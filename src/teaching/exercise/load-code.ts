@@ -1,7 +1,7 @@
 // Turns a student's code, in any of the languages, into callable functions. The code's clock and randomness are those
 // of the node that calls it, so that every run is reproducible, and what it prints is collected.
-import type { Helpers } from "../../daemon/respond/link.ts";
-import type { Folder, Python } from "../../daemon/respond/python/python-respond.ts";
+import type { Helpers } from "../../respond/link.ts";
+import type { Folder, Python } from "../../respond/python/python-respond.ts";
 import { loadJavaScript } from "./load-javascript.ts";
 import { loadSource } from "./load-source.ts";
 import { type LoadedFunction, PYTHON_FILE } from "./loaded-function.ts";

@@ -7,8 +7,8 @@ import { createPython, loadSource, type LoadText } from "../exercise/load-source
 import type { CallInput } from "../exercise/program.ts";
 import { type LoadedFunction, PYTHON_FILE } from "../exercise/loaded-function.ts";
 import type { Routine } from "../exercise/rules.ts";
-import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../daemon/respond/python/python-respond.ts";
-import type { ReadUsage } from "../../daemon/respond/work-clock.ts";
+import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../respond/python/python-respond.ts";
+import type { ReadUsage } from "../../respond/work-clock.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { PythonMemory } from "./python-memory.ts";
 import type { Findings } from "./report.ts";

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { extname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
-import { startWorkClock } from "../../daemon/respond/work-clock.ts";
+import { startWorkClock } from "../../respond/work-clock.ts";
 import type { Job } from "./grade-submission.ts";
 import type { ThreadData } from "./grading-thread.ts";
 import { buffersOf, type PythonSnapshot } from "./python-snapshot.ts";

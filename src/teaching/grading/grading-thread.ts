@@ -21,7 +21,7 @@ const post = parentPort!.postMessage.bind(parentPort);
  */
 const javaScript =
 	job?.submission.language === "js"
-		? { ...(await import("../../daemon/respond/link.ts")), ...(await import("../exercise/load-javascript.ts")) }
+		? { ...(await import("../../respond/link.ts")), ...(await import("../exercise/load-javascript.ts")) }
 		: undefined;
 
 if (job === undefined) transferToParent(await makeSnapshot());

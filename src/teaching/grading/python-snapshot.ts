@@ -3,8 +3,8 @@
 // this machine's shell and files, which all submissions share.
 import { readFile } from "node:fs/promises";
 import { Script } from "node:vm";
-import { locatePython } from "../../daemon/respond/interpreter.ts";
-import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../daemon/respond/python/python-respond.ts";
+import { locatePython } from "../../respond/interpreter.ts";
+import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../respond/python/python-respond.ts";
 
 declare const WebAssembly: {
 	compile(bytes: Uint8Array): Promise<object>;

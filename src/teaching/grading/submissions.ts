@@ -2,7 +2,7 @@
 // imports. File access is injected, so the grading page and the CLI share this code.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { type Code, type Language, withoutComments } from "../exercise/languages.ts";
-import { type Helpers, pathsImportedBy } from "../../daemon/respond/link.ts";
+import { type Helpers, pathsImportedBy } from "../../respond/link.ts";
 import { folderOf } from "./file-source.ts";
 import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";

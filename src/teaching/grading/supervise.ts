@@ -3,7 +3,7 @@
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished, type Routine } from "../exercise/rules.ts";
 import type { Language } from "../exercise/languages.ts";
-import { LOAD_TIMEOUT_MS } from "../../daemon/respond/python/python-respond.ts";
+import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { failureReport, notGradedReport, parseReport, type Report } from "./report.ts";

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { LogEntry, MessageEntry } from "../../daemon/logging/observations.ts";
+import type { LogEntry, MessageEntry } from "../../status/observations.ts";
 import { createPortAllocator } from "../../platform/free-ports.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { nodesCutOffFrom } from "../../cluster/conditions.ts";

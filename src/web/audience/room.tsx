@@ -2,7 +2,7 @@
 // and a panel for the projector. The panel compares the network's largest prime with the record primes of history:
 // "This room has reached 1961".
 import { useEffect, useState } from "preact/hooks";
-import type { Host } from "../../daemon/http/visitors.ts";
+import type { Host } from "../../http/visitors.ts";
 import { Mersenne } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";

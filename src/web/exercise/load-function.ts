@@ -2,7 +2,7 @@
 import { loadCode } from "../../teaching/exercise/load-code.ts";
 import { createPython } from "../../teaching/exercise/load-source.ts";
 import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
-import type { Python } from "../../daemon/respond/python/python-respond.ts";
+import type { Python } from "../../respond/python/python-respond.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";
 import { startPyodide } from "./start-pyodide.ts";
 

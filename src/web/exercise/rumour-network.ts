@@ -3,7 +3,7 @@
 // format of a real cluster's server. Virtual time stands still except while the nodes first connect, while a rumour
 // spreads, and while nodes that were cut off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
-import { Finds, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
 import { initialPeers } from "../../cluster/topology.ts";
 import type { Respond } from "../../protocol/respond.ts";
 import { Simulation } from "../../simulation/network.ts";

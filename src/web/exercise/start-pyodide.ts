@@ -1,7 +1,7 @@
 // Starts Pyodide in a worker, from the files that the main thread has passed to it (python-files.ts). Nothing is
 // fetched. That needs undocumented Pyodide features, so its version is pinned.
-import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../daemon/respond/python/python-respond.ts";
-import { importText } from "../../daemon/respond/import-text.ts";
+import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../respond/python/python-respond.ts";
+import { importText } from "../../respond/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
 
 export async function startPyodide(python: PythonFiles): Promise<Pyodide> {

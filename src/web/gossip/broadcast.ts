@@ -3,8 +3,8 @@
 // reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a
 // "position" in that replay runs from 0 to 1. Announcements of primes and rumours (test broadcasts) are treated alike.
 // Pure functions.
-import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
-import type { Find, Hop } from "../../daemon/logging/merge-finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import type { Find, Hop } from "../../status/merge-finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
 
 /** One copy of the message, sent from one node to another. */

@@ -1,6 +1,6 @@
 // The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast spread: a prime, or a
 // test broadcast (a "rumour"). They move within the replay, choose the broadcast, and control the cluster of nodes.
-import { findKey } from "../../daemon/logging/finds.ts";
+import { findKey } from "../../status/finds.ts";
 import { formatDate } from "../common/format.ts";
 import type { SendCommand } from "../model/commands.ts";
 import { network, NEWEST_PRIME } from "../model/network.ts";

@@ -6,8 +6,8 @@
 // Rumours are also a game, in which the user tries to stop them by cutting links; see useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { findKey, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
-import type { Find } from "../../daemon/logging/merge-finds.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import type { Find } from "../../status/merge-finds.ts";
 import { hasNumbers } from "../../common/loose-json.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";

@@ -1,7 +1,7 @@
 // The playback state of the gossip view. A broadcast usually takes only milliseconds, so the view replays it in slow
 // motion. The position of the replay runs from 0 (the message is sent) to 1 (the last copy has arrived).
 import { useRef, useState } from "preact/hooks";
-import { findKey } from "../../daemon/logging/finds.ts";
+import { findKey } from "../../status/finds.ts";
 import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { Broadcast } from "./broadcast.ts";

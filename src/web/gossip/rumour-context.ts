@@ -2,7 +2,7 @@
 // cutting links, and after each cut the view starts another one at the same node. The functions here find out what the
 // cut changed, so that the captions and pictures can point to it.
 import { useRef } from "preact/hooks";
-import { findKey } from "../../daemon/logging/finds.ts";
+import { findKey } from "../../status/finds.ts";
 import { network, type ShownLink } from "../model/network.ts";
 import { type Broadcast, broadcastOf, type Transmission } from "./broadcast.ts";
 import { reachableNodes } from "./reachability.ts";

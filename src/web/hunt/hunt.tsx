@@ -1,10 +1,10 @@
 // The "Overview" view, which the dashboard shows first if its node belongs to a club (a group that shares a search). It
-// has the club's progress and members, and this node's tests and results. daemon/state/describe/overview.ts decides
+// has the club's progress and members, and this node's tests and results. status/describe/overview.ts decides
 // what it says.
-import { primeBanners } from "../../daemon/state/describe/prime-banners.ts";
-import type { OverviewTable, Tone } from "../../daemon/state/describe/overview-parts.ts";
-import { overviewOf } from "../../daemon/state/describe/overview.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import { primeBanners } from "../../status/describe/prime-banners.ts";
+import type { OverviewTable, Tone } from "../../status/describe/overview-parts.ts";
+import { overviewOf } from "../../status/describe/overview.ts";
+import type { ShownState } from "../../status/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 

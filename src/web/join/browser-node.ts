@@ -1,7 +1,7 @@
 // The main thread's side of the node that runs in a visitor's browser (the page for it is phone.tsx). It starts the
 // node in a worker (node-worker.ts), holds the status that the worker reports, looks up the names of other nodes, finds
 // out why the node has no neighbours, and pauses the primality tests while the tab is hidden or the battery is low.
-import type { NetworkInfo } from "../../daemon/http/visitors.ts";
+import type { NetworkInfo } from "../../http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
 import { EngineWorker } from "./engine-worker.ts";
 import { INITIAL_STATUS, type NodeStatus } from "./node-status.ts";

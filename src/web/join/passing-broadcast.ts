@@ -5,7 +5,7 @@
 // The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but
 // so does a real broadcast whose ttl has run out, and no field tells them apart. So the tracker guesses: a PRIME with
 // ttl 0 is housekeeping in the three cases that onReceived() lists.
-import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
 export interface PassingBroadcast {

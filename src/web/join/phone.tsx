@@ -3,7 +3,7 @@
 // through, so a room full of phones shows how it spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
 import { HISTORY, latestRecordReached, TIMED_EXPONENT } from "../audience/records.tsx";
 import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";

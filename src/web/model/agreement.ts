@@ -1,7 +1,7 @@
 // The exercise's test of success: are all nodes connected, and do they agree on the largest prime and its finder? Every
 // answer comes from what the nodes themselves report. Pure functions.
-import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import type { LogLine, Message } from "../../status/message-entries.ts";
+import type { ShownState } from "../../status/reading.ts";
 import { reachableNodes } from "../gossip/reachability.ts";
 
 interface Connectivity {

@@ -1,6 +1,6 @@
 // The lines of a node's log on the dashboard: messages, protocol violations, and the output of the user's code.
-import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
-import type { RespondState } from "../../daemon/logging/observations.ts";
+import type { LogLine, Message } from "../../status/message-entries.ts";
+import type { RespondState } from "../../status/observations.ts";
 import { type MessageGroup, presentationOf } from "./message-types.ts";
 
 export type OutputLine = RespondState["output"][number] & { readonly kind: "output" };

@@ -1,5 +1,5 @@
 // What all logs of the Nodes view have in common: one filter, one pause, and the selected row.
-import type { Message } from "../../daemon/state/message-entries.ts";
+import type { Message } from "../../status/message-entries.ts";
 import { groupOf, isCopyOf, type Line, type LineGroup } from "./log-lines.ts";
 import type { NodeRecord } from "./node-record.ts";
 import { type Row, summarise } from "./routine-messages.ts";

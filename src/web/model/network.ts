@@ -6,14 +6,14 @@
 // as a student's program or a phone, has no HTTP interface that the server follows, so the dashboard knows only what
 // the watched nodes report about it (ForeignNode).
 import { sum } from "../../common/sum.ts";
-import type { ClusterState } from "../../daemon/http/contract.ts";
-import { findKey, readFind } from "../../daemon/logging/finds.ts";
-import type { PaceSample } from "../../daemon/http/history.ts";
-import type { Find } from "../../daemon/logging/merge-finds.ts";
+import type { ClusterState } from "../../http/contract.ts";
+import { findKey, readFind } from "../../status/finds.ts";
+import type { PaceSample } from "../../http/history.ts";
+import type { Find } from "../../status/merge-finds.ts";
 import { MAX_READABLE_ID } from "../../common/member-names.ts";
-import { labelOf } from "../../daemon/state/describe/summary.ts";
-import type { LogLine } from "../../daemon/state/message-entries.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import { labelOf } from "../../status/describe/summary.ts";
+import type { LogLine } from "../../status/message-entries.ts";
+import type { ShownState } from "../../status/reading.ts";
 import * as s from "../../common/lenient.ts";
 import { fieldsOf, listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { joinNames } from "../common/format.ts";

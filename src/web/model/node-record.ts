@@ -1,8 +1,8 @@
 // What the dashboard knows about one node: its last state, its latest messages, and whether it responds. Network
 // (network.ts) updates it from the server's events. Its log has a maximum length, whatever the node sends.
 import { nodeLabel } from "../../common/member-names.ts";
-import { type LogLine, readLine } from "../../daemon/state/message-entries.ts";
-import { readState, type ShownState } from "../../daemon/state/reading.ts";
+import { type LogLine, readLine } from "../../status/message-entries.ts";
+import { readState, type ShownState } from "../../status/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { groupOf, isIntroduction, type Line, withOutput } from "./log-lines.ts";
 

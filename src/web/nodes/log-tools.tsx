@@ -1,7 +1,7 @@
 // The two bars that belong to all logs of the Nodes view: the filter above them, and the selected row's details below.
 import { fieldsOf } from "../../common/loose-json.ts";
-import type { Message } from "../../daemon/state/message-entries.ts";
-import { findKey } from "../../daemon/logging/finds.ts";
+import type { Message } from "../../status/message-entries.ts";
+import { findKey } from "../../status/finds.ts";
 import { formatClock } from "../common/format.ts";
 import { isIntroduction, type Line, type LineGroup } from "../model/log-lines.ts";
 import { presentationOf } from "../model/message-types.ts";

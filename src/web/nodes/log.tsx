@@ -2,7 +2,7 @@
 // protocol violation, output of the user's code, or a summary of collapsed routine lines. All logs share one filter,
 // pause state and selection (model/log-view.ts). The list is one Tab stop, and the arrow keys select a row within it.
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Message } from "../../daemon/state/message-entries.ts";
+import type { Message } from "../../status/message-entries.ts";
 import { formatClock, nodeColour } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
 import { groupOf, isIntroduction, type Line } from "../model/log-lines.ts";

@@ -1,6 +1,6 @@
 // A node's peers on its card: each with the age of its last message, followed by the peers that it evicted recently.
-import { describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import { describeMissingPeers } from "../../status/describe/addresses.ts";
+import type { ShownState } from "../../status/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";

@@ -1,7 +1,7 @@
 // The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of
 // the "strip" (strip.tsx), a stacked column chart that shows how much of each part of the search range is done.
 import { sum } from "../../common/sum.ts";
-import type { ShownStrip } from "../../daemon/state/reading.ts";
+import type { ShownStrip } from "../../status/reading.ts";
 import { formatClock, formatCompact, formatInt, formatMinute } from "../common/format.ts";
 
 const MINUTE = 60;

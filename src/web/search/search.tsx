@@ -2,9 +2,9 @@
 // what each node is working on, and charts of the progress. The "frontier" of a search is its lowest exponent that has
 // no accepted result yet.
 import { sum } from "../../common/sum.ts";
-import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
-import { hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
-import type { ShownSearch, ShownState } from "../../daemon/state/reading.ts";
+import { bestInformed } from "../../status/describe/other-nodes.ts";
+import { hasEstimate, longTests } from "../../status/describe/running-tests.ts";
+import type { ShownSearch, ShownState } from "../../status/reading.ts";
 import * as s from "../../common/lenient.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";

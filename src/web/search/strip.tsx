@@ -3,7 +3,7 @@
 // vertical line marks the frontier, the lowest open exponent. The lane below it shows which node works where, according
 // to the leases by which nodes reserve exponents.
 import { sum } from "../../common/sum.ts";
-import type { ShownSearch, ShownState, ShownStrip } from "../../daemon/state/reading.ts";
+import type { ShownSearch, ShownState, ShownStrip } from "../../status/reading.ts";
 import { formatInt, nodeColour, plural } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";

@@ -1,14 +1,14 @@
 // The tables of the view "Search" that show who works on what: the tests of the nodes that report to this dashboard,
 // and the exponents that other machines have reserved, even if they are switched off.
-import { otherReservations } from "../../daemon/state/describe/other-nodes.ts";
+import { otherReservations } from "../../status/describe/other-nodes.ts";
 import {
 	describeStage,
 	formatShare,
 	hasEstimate,
 	longTests,
 	stageVerb,
-} from "../../daemon/state/describe/running-tests.ts";
-import type { ShownState, ShownTest } from "../../daemon/state/reading.ts";
+} from "../../status/describe/running-tests.ts";
+import type { ShownState, ShownTest } from "../../status/reading.ts";
 import {
 	formatCompact,
 	formatDate,
@@ -21,7 +21,7 @@ import {
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { describeActivity } from "../../daemon/state/describe/summary.ts";
+import { describeActivity } from "../../status/describe/summary.ts";
 
 /** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
 export function WorkTable() {

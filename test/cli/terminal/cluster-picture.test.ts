@@ -3,14 +3,14 @@ import { stripVTControlCharacters } from "node:util";
 import { array, assert, boolean, integer, property, string } from "fast-check";
 import stringWidth from "string-width";
 import { describe, expect, it } from "vitest";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { viewOfAssignment } from "../../../src/cli/cluster-assignment.ts";
 import { REQUIRED_RULES } from "../../../src/teaching/exercise/rules.ts";
 import { parseReport } from "../../../src/teaching/grading/report.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
-import type { Find } from "../../../src/daemon/logging/merge-finds.ts";
+import type { Find } from "../../../src/status/merge-finds.ts";
 
 const PLAIN = createPaint(false);
 const COLOURED = createPaint(true);

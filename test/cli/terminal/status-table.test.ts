@@ -1,4 +1,4 @@
-// The statements that `status` makes beyond the overview (test/daemon/state/overview.test.ts), each also in
+// The statements that `status` makes beyond the overview (test/status/overview.test.ts), each also in
 // a state in which it would be false.
 import { expect, it } from "vitest";
 import { statusTable } from "../../../src/cli/terminal/status-table.ts";

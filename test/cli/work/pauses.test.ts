@@ -4,9 +4,9 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { createPauses, type Pauses } from "../../../src/daemon/control/pauses.ts";
+import { createPauses, type Pauses } from "../../../src/control/pauses.ts";
 import { machineProbes } from "../../../src/platform/machine-probes.ts";
-import { parseHours } from "../../../src/daemon/config/hours.ts";
+import { parseHours } from "../../../src/options/hours.ts";
 
 describe("pauses", () => {
 	let dataDir = "";

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { toEvent } from "../../../src/cli/terminal/log-sentences.ts";
 import { LOG_LINES } from "../../../src/daemon/logging/log-lines.ts";
 import { createProgressLog } from "../../../src/daemon/logging/progress-log.ts";
-import type { TestingState } from "../../../src/daemon/logging/observations.ts";
+import type { TestingState } from "../../../src/status/observations.ts";
 
 const MINUTES_PER_TEST = 90 * 1_440;
 

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import yargs, { type Argv, type Options as YargsOption } from "yargs";
 import type { Command } from "../../../src/cli/command.ts";
 import { COMMAND_GROUPS } from "../../../src/cli/commands.ts";
-import { environmentName } from "../../../src/daemon/config/reading.ts";
+import { environmentName } from "../../../src/options/reading.ts";
 import { portableDefault, surface } from "../../promises/surface.ts";
 import { code, expectPage, table } from "./page.ts";
 

@@ -1,7 +1,7 @@
 // Generates docs/reference/metrics.md.
 import { it } from "vitest";
-import { GAUGES } from "../../../src/daemon/http/metrics.ts";
-import { COUNTERS } from "../../../src/daemon/logging/counters.ts";
+import { GAUGES } from "../../../src/http/metrics.ts";
+import { COUNTERS } from "../../../src/status/counters.ts";
 import { code, expectPage, table } from "./page.ts";
 
 const HEADER = ["metric", "label", "meaning"];

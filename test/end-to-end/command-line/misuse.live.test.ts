@@ -55,7 +55,7 @@ async function expectOneLine(
 	return ended.stderr;
 }
 
-// test/daemon/config/options.test.ts tests the invalid values of each option.
+// test/options/options.test.ts tests the invalid values of each option.
 describe.concurrent("wrong usage", () => {
 	const cases: readonly (readonly [string, RegExp])[] = [
 		["--prot 5001", /unknown option --prot \(did you mean --port\?\); see gimps-node --help/],

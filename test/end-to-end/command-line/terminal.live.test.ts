@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { ClusterState } from "../../../src/daemon/http/contract.ts";
+import type { ClusterState } from "../../../src/http/contract.ts";
 import { QUICK, type DaemonProcess, CLI, idleClusterArgs } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";

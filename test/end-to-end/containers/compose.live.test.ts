@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "../../helpers/compose-file.ts";
 import { ROOT, type DaemonProcess } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";

@@ -2,7 +2,7 @@
 // by the name of their network, and search together.
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import { type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from "../../helpers/nat-lab.ts";

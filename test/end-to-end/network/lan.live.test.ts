@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import { type DaemonProcess, seededProgram } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { TestBed } from "../../helpers/test-bed.ts";

@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
 import { afterEach, expect, onTestFinished, test } from "vitest";
-import type { ClusterState } from "../../../src/daemon/http/contract.ts";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { ClusterState } from "../../../src/http/contract.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import type { ClassNetwork } from "../../../src/teaching/classroom/messages.ts";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
+import { SERVER, solution } from "../../respond/python/styles.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { QUICK_PYTHON } from "../../teaching/quick-python.ts";

@@ -1,7 +1,7 @@
 // Draws what a world searches, and the options of its nodes. The options go through the real option
 // table and its checks, so a world runs only what a user could run.
-import { checkNode, NODE_OPTIONS, type NodeConfig } from "../../../src/daemon/config/options.ts";
-import { readConfig, UsageError } from "../../../src/daemon/config/reading.ts";
+import { checkNode, NODE_OPTIONS, type NodeConfig } from "../../../src/options/options.ts";
+import { readConfig, UsageError } from "../../../src/options/reading.ts";
 import type { SeededRandom } from "../../../src/simulation/random.ts";
 
 /** The options on a command line, by name. */

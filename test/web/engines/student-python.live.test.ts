@@ -1,9 +1,9 @@
 // A student's node in a class runs a whole node.py, in each browser engine.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { ClusterState } from "../../../src/daemon/http/contract.ts";
+import type { ClusterState } from "../../../src/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
 import { until } from "../../helpers/until.ts";
-import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
+import { SERVER, solution } from "../../respond/python/styles.ts";
 import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 

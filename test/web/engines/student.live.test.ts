@@ -2,7 +2,7 @@
 // lesson. SCREENSHOTS=FOLDER saves pictures of the page.
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { ClusterState } from "../../../src/daemon/http/contract.ts";
+import type { ClusterState } from "../../../src/http/contract.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";

@@ -1,6 +1,6 @@
 // The main path of a visitor in each browser engine, from another address and over plain HTTP.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import type { NodeState } from "../../../src/status/node-state.ts";
 import { until } from "../../helpers/until.ts";
 import { importScript, VISITOR_ID } from "../../old-data/browser-profile.ts";
 import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";

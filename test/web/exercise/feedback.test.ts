@@ -11,7 +11,7 @@ import { viewOfNode } from "../../../src/teaching/exercise/trace.ts";
 import type { Result } from "../../../src/teaching/exercise/evaluate.ts";
 import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
-import { STYLES } from "../../daemon/respond/python/styles.ts";
+import { STYLES } from "../../respond/python/styles.ts";
 import { change, LANGUAGES, load, NO_OBSERVER, tryCode, tryRules } from "./try-code.ts";
 
 type Change = readonly [from: string, to: string];

@@ -1,7 +1,7 @@
 // Evaluates a student's code as the page's worker does, without a browser.
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
-import { PYODIDE_OPTIONS, type Python } from "../../../src/daemon/respond/python/python-respond.ts";
+import { PYODIDE_OPTIONS, type Python } from "../../../src/respond/python/python-respond.ts";
 import { evaluate, type Evaluation, type Outcome } from "../../../src/teaching/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../src/teaching/exercise/functions.ts";

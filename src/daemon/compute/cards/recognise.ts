@@ -4,8 +4,8 @@ import { accessSync, constants, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os";
 import { basename, delimiter, join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
-import { UsageError } from "../../config/reading.ts";
-import * as parse from "../../config/values.ts";
+import { UsageError } from "../../../options/reading.ts";
+import * as parse from "../../../options/values.ts";
 import { KINDS, type ProgramKind } from "./kinds.ts";
 import { LastLines } from "./program-output.ts";
 import { MPRIME_OFFLINE } from "./settings.ts";

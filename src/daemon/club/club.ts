@@ -1,0 +1,298 @@
+// Tracks the machines of a shared search: which are online, and which range of exponents each is searching. A club is a
+// private network whose members joined with an invitation. This file supplies the field `club` of GET /state, and warns
+// if members are searching different ranges (roster.ts has the rules).
+//
+// Each machine is identified by its public key. It claims work with a lease (a short-lived claim on blocks of
+// exponents) or a reservation (a claim on one long test). The frontier is the lowest unresolved exponent.
+import { hoursPerDay } from "../../options/hours.ts";
+import type { NodeConfig } from "../../options/options.ts";
+import type { ClubState, NodeState, SearchState } from "../../status/node-state.ts";
+import { unixSeconds } from "../../peer/system-clock.ts";
+import { idOfKey } from "../../protocol/links/key-proof.ts";
+import { LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
+import type { SharedStatus } from "../../search/shared/status.ts";
+import type { Sources } from "../state/sources.ts";
+import { Contacts } from "./contacts.ts";
+import { type Progress, timeLeft } from "./expected-end.ts";
+import type { MemberStatus } from "../../search/member-status.ts";
+import {
+	activityOf,
+	type Elsewhere,
+	idleElsewhere,
+	type Machine,
+	machineLabels,
+	machineNames,
+	memberRows,
+	type OwnRange,
+	searchingElsewhere,
+} from "./roster.ts";
+import { hasEstimate } from "../../status/describe/running-tests.ts";
+
+const MAX_MEMBERS = 64;
+const MAX_RESERVATIONS = 64;
+const MAX_NAMED_IN_WARNING = 5;
+/**
+ * To estimate the finish date, the rest of the range is divided into this many intervals, since tests take longer at
+ * higher exponents.
+ */
+const ESTIMATE_INTERVALS = 16;
+/** A peer that has found a prime within this time is assumed to be searching still. */
+const RECENT_FIND_SECONDS = 60;
+const MOVED_ON_HINT = "to take part, ask for the club's latest invitation, and run gimps-node join with it";
+const IDLE_HINT = "have them join with the club's latest invitation";
+
+export interface ClubView {
+	readonly shared: SharedStatus;
+	readonly machines: readonly Machine[];
+	readonly range: OwnRange;
+}
+
+/** What this node publishes about itself. */
+interface OwnStatus {
+	readonly current: MemberStatus;
+}
+
+export class Club {
+	readonly #config: NodeConfig;
+	readonly #node: Sources;
+	readonly #self: Pick<NodeState, "id" | "name">;
+	readonly #ownStatus: OwnStatus;
+	readonly #contacts = new Contacts();
+	/** The last known node id of each member, by public key. */
+	#ids = new Map<string, number | null>();
+	/** The keys of the members already logged as searching a different range, so that each is logged only once. */
+	#reported = new Set<string>();
+
+	constructor(config: NodeConfig, node: Sources, self: Pick<NodeState, "id" | "name">, ownStatus: OwnStatus) {
+		this.#config = config;
+		this.#node = node;
+		this.#self = self;
+		this.#ownStatus = ownStatus;
+	}
+
+	/**
+	 * Whether the node is in a club (a private search), which always has a network key. Only club members are expected to
+	 * search the same range.
+	 */
+	get #isClub(): boolean {
+		return this.#config["network-key"] !== null;
+	}
+
+	/** Returns the current view of the club; null unless the search is shared. */
+	observe(): ClubView | null {
+		const { clock, core, labels } = this.#node;
+		const shared = core.sharedStatus(clock.now());
+		if (shared === null) return null;
+		const { from, to } = this.#config;
+		const left = to === null ? null : this.#leftByInterval(shared).reduce((sum, { count }) => sum + count, 0);
+		const members = this.#machines(shared);
+		labels.setMembers(members);
+		const machines = members.map((member) => ({ ...member, alias: labels.aliasOf(member.id, member.key) }));
+		return { shared, machines, range: { from, to, left } };
+	}
+
+	/** The machines that have this node's network key; none if it has no such key. */
+	invitedMachines(): readonly Machine[] {
+		return this.#isClub ? (this.observe()?.machines ?? []) : [];
+	}
+
+	/** Logs the members that are searching a different range from this node's. Each is logged only once. */
+	report({ machines, range }: ClubView): void {
+		if (!this.#isClub) return;
+		const { recorder } = this.#node;
+		const [searching, idle] = [searchingElsewhere(machines, range), idleElsewhere(machines, range)];
+		const isNew = ({ machine }: Elsewhere): boolean => !this.#reported.has(machine.key);
+		if (searching.length > 0 && searching.every(isNew)) {
+			const { machine, range: others } = searching[0]!;
+			recorder.write("club-moved-on", { member: machineNames(machines)(machine), range: others, hint: MOVED_ON_HINT });
+		}
+		if (idle.some(isNew)) {
+			recorder.write("members-idle", { members: listNames(machines, idle.filter(isNew)), hint: IDLE_HINT });
+		}
+		this.#reported = new Set([...searching, ...idle].map(({ machine }) => machine.key));
+	}
+
+	warnings({ machines, range }: ClubView): string[] {
+		if (!this.#isClub) return [];
+		const [searching] = searchingElsewhere(machines, range);
+		if (searching !== undefined) {
+			const name = searching.machine.alias ?? machineNames(machines)(searching.machine);
+			return [`This node's range is done, but ${name} is searching ${searching.range}: ${MOVED_ON_HINT}.`];
+		}
+		return Array.from(
+			Map.groupBy(idleElsewhere(machines, range), (each) => each.range),
+			([other, idle]) => {
+				const cause =
+					other === "" ? "for a minute or more, perhaps with an earlier range" : `since the end of the range ${other}`;
+				return `Idle ${cause}: ${listNames(machines, idle)}. To include them, ${IDLE_HINT}.`;
+			},
+		).slice(0, MAX_NAMED_IN_WARNING);
+	}
+
+	state(view: ClubView, testing: SearchState["testing"]): ClubState {
+		const { machines, range, shared } = view;
+		const rows = memberRows(machines, range);
+		const nameOf = machineNames(machines);
+		const labelOf = machineLabels(machines);
+		const byKey = new Map(machines.map((machine) => [machine.key, machine]));
+		const ownExponents = new Set(shared.begun.map(({ exponent }) => exponent));
+		const reservations = shared.reservations
+			.flatMap(({ exponent, key, done, expiresAt }) => {
+				const machine = byKey.get(key);
+				if (machine === undefined || machine.trust === "own") return [];
+				// Skip an absent member's reservation if this node has taken over the test.
+				if (!machine.isPresent && ownExponents.has(exponent)) return [];
+				const expires = Math.round(expiresAt / 1_000);
+				return {
+					exponent,
+					member: nameOf(machine),
+					label: labelOf(machine),
+					activity: activityOf(machine, range),
+					done,
+					expires,
+				};
+			})
+			.sort((a, b) => Number(b.activity === "silent") - Number(a.activity === "silent"));
+		return {
+			is_private: this.#isClub,
+			...this.#expectedEnd(view, testing),
+			members: rows.slice(0, MAX_MEMBERS),
+			members_omitted: Math.max(0, rows.length - MAX_MEMBERS),
+			reservations: reservations.slice(0, MAX_RESERVATIONS),
+			reservations_omitted: Math.max(0, reservations.length - MAX_RESERVATIONS),
+		};
+	}
+
+	#machines(shared: SharedStatus): Machine[] {
+		const { clock, core, database, recorder, tests } = this.#node;
+		const { awake, largest, links, pauseEndsAt, peers } = core.status();
+		const now = unixSeconds(clock.now());
+		const seenAt = new Map(peers.map(({ id, lastSeenAt }) => [id, unixSeconds(lastSeenAt)]));
+		const peerIds = new Map(links.flatMap(({ provedKey, peer }) => (provedKey === null ? [] : [[provedKey, peer]])));
+		const leases = new Map(shared.leases.map((lease) => [lease.key, lease]));
+		const reserving = new Set(shared.reservations.map(({ key }) => key));
+		// A peer that has published nothing yet is a member too.
+		const trustByKey = new Map(shared.keys.map(({ key, trust }) => [key, trust]));
+		for (const key of peerIds.keys()) if (!trustByKey.has(key)) trustByKey.set(key, "untrusted");
+		const ownKey = shared.keys.find(({ trust }) => trust === "own")?.key;
+		const sightings = [...trustByKey.keys()]
+			.filter((key) => key !== ownKey)
+			.map((key) => {
+				const peer = peerIds.get(key);
+				const { time = 0 } = database.summaries.get(key) ?? {};
+				// Ignore a batch timestamp in the future, because it does not show when the member was last active.
+				const lastSign = Math.max(peer === undefined ? 0 : (seenAt.get(peer) ?? 0), time <= now ? time : 0);
+				return { key, isConnected: peer !== undefined, lastSign, leaseEnd: leases.get(key)?.until };
+			});
+		const presence = this.#contacts.update(now, sightings);
+		this.#updateIds([...trustByKey.keys()], peerIds);
+		// Infer from our own progress and from recent finds whether members are still testing the smallest exponents. Every
+		// node tests those itself, and publishes neither leases nor results for them.
+		const hasSmallLeft = (shared.frontier ?? Infinity) < MIN_SHARED_EXPONENT;
+		const isAmongSmall = hasSmallLeft && largest.exponent < MIN_SHARED_EXPONENT;
+		const recentFinds = recorder.messageLog.acceptedPrimes.filter(
+			({ timestamp }) => now - timestamp < RECENT_FIND_SECONDS,
+		);
+		return Array.from(trustByKey, ([key, trust]): Machine => {
+			const { name = "", status, tests: tested = 0, factors = 0, checks = 0 } = database.summaries.get(key) ?? {};
+			const lease = leases.get(key);
+			const common = { key, trust, tests: tested, factors, checks, hasReservation: reserving.has(key) };
+			if (trust === "own") {
+				return {
+					...common,
+					name: this.#config.name ?? (name || this.#self.name),
+					status: this.#ownStatus.current,
+					id: this.#self.id,
+					searchesUnleased: awake && !core.hasGivenUp && (hasSmallLeft || pauseEndsAt !== null),
+					isConnected: false,
+					isPresent: true,
+					leasedBlocks: lease?.blocks ?? tests.running().map(({ exponent }) => exponent),
+					idleSeconds: 0,
+					lastContact: now,
+				};
+			}
+			const id = this.#ids.get(key) ?? null;
+			const searchesUnleased =
+				recentFinds.some(({ finder }) => finder === id) || (isAmongSmall && status?.activity === "working");
+			return {
+				...common,
+				...presence.get(key)!,
+				id,
+				name,
+				status,
+				searchesUnleased,
+				leasedBlocks: lease?.blocks ?? [],
+			};
+		});
+	}
+
+	#updateIds(keys: readonly string[], linked: ReadonlyMap<string, number>): void {
+		const announced = new Map(Array.from(this.#node.core.peerKeys, ([id, key]) => [key, id]));
+		const idOf = (key: string): number | null => {
+			const seen = linked.get(key) ?? announced.get(key) ?? this.#ids.get(key) ?? this.#node.labels.idOf(key);
+			return seen ?? (this.#config.join === null ? null : idOfKey(key));
+		};
+		this.#ids = new Map(keys.map((key) => [key, idOf(key)]));
+	}
+
+	/**
+	 * Counts the remaining exponents in each interval of the range. The counts are estimates, but their sum is 0 only if
+	 * the range is done.
+	 */
+	#leftByInterval({ frontier }: SharedStatus): Progress["left"] {
+		const { to } = this.#config;
+		if (frontier === null || to === null) return [];
+		const width = Math.max(ESTIMATE_INTERVALS * 100, Math.ceil((to + 1 - frontier) / ESTIMATE_INTERVALS));
+		const count = Math.ceil((to + 1 - frontier) / width);
+		const bounds = Array.from({ length: count + 1 }, (_, index) => Math.min(to + 1, frontier + index * width));
+		return this.#node.core.countStates(bounds).map(({ open, disputed }, index) => ({
+			exponent: (bounds[index]! + bounds[index + 1]!) / 2,
+			count: Math.max(open + disputed, index === 0 ? 1 : 0),
+		}));
+	}
+
+	#expectedEnd(
+		{ machines, range, shared }: ClubView,
+		testing: SearchState["testing"],
+	): Pick<ClubState, "ends" | "is_first_guess"> {
+		const { clock, database } = this.#node;
+		const working = machines.filter((machine) => activityOf(machine, range) === "working");
+		const isInRange = ({ exponent }: { readonly exponent: number }): boolean =>
+			exponent >= range.from && exponent <= (range.to ?? LARGEST_EXPONENT);
+		const unknown = { ends: null, is_first_guess: false };
+		if (range.to === null || range.left === 0 || working.length === 0) return unknown;
+		const now = unixSeconds(clock.now());
+		const isOwnWorking = working.some(({ trust }) => trust === "own");
+		const ownKey = machines.find(({ trust }) => trust === "own")?.key;
+		const own = isOwnWorking ? testing.filter((test) => test.purpose === "search" && hasEstimate(test)) : [];
+		const estimate = timeLeft({
+			now,
+			left: this.#leftByInterval(shared),
+			batches: database.summaries.latestResults(range.from, range.to),
+			workingMachines: working.length,
+			running: [
+				...own.map(({ exponent, done, to_go: toGo }) => {
+					return { exponent, done, seconds: ((toGo / (1 - done)) * 24) / hoursPerDay(this.#config.hours) };
+				}),
+				...shared.reservations
+					.filter(({ key }) => key !== ownKey)
+					.map(({ exponent, done, since, writtenAt }) => ({
+						exponent,
+						done,
+						seconds: (writtenAt - since) / 1_000 / done,
+					})),
+			].filter(isInRange),
+		});
+		return estimate === null
+			? unknown
+			: { ends: Math.round(now + estimate.seconds), is_first_guess: estimate.isFirstGuess };
+	}
+}
+
+function listNames(machines: readonly Machine[], named: readonly Elsewhere[]): string {
+	const nameOf = machineNames(machines);
+	const names = [...new Set(named.map(({ machine }) => nameOf(machine)))];
+	const more = names.length - MAX_NAMED_IN_WARNING;
+	return names.slice(0, MAX_NAMED_IN_WARNING).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

@@ -1,0 +1,173 @@
+// Classifies what each machine of a club (a shared search) is doing, such as working, idle or silent, and groups the
+// machines into rows for the member table. The evidence is a machine's published status, its lease (a short claim on
+// blocks of exponents) and its reservations (claims on long tests). club.ts supplies the data; this file does no I/O.
+import { type Activity, ACTIVITIES, type ClubMember } from "../../status/node-state.ts";
+import { JOB_NAME, memberLabel, memberNames } from "../../common/member-names.ts";
+import { blockOf } from "../../search/blocks.ts";
+import type { MemberStatus } from "../../search/member-status.ts";
+import type { KeyStatus } from "../../search/shared/status.ts";
+
+/**
+ * How long a member that publishes no status (an earlier release) must go without a lease to count as idle. Short gaps
+ * are normal at startup and between leases.
+ */
+const IDLE_AFTER_SECONDS = 60;
+/**
+ * With fewer exponents left than this, an idle member is not suspected of having a different range, because there may
+ * not be enough work for everyone.
+ */
+const PLENTY_OF_EXPONENTS = 100;
+/** The name of the row in the member table that combines all compute cluster jobs. */
+const ALL_JOBS = "job-*";
+
+export type Range = Pick<MemberStatus, "from" | "to">;
+
+/** One machine of the club, identified by its key. Times are Unix seconds. */
+export interface Machine {
+	readonly key: string;
+	/** The machine's node id, if known. */
+	readonly id: number | null;
+	readonly trust: KeyStatus["trust"];
+	readonly name: string;
+	/** The machine's host name or address, if it has published no name. */
+	readonly alias?: string | undefined;
+	/** The machine's published status; undefined if there is none, as with earlier releases. */
+	readonly status: MemberStatus | undefined;
+	readonly tests: number;
+	readonly factors: number;
+	readonly checks: number;
+	readonly isConnected: boolean;
+	/** Whether the machine is connected, or renews its lease through other nodes. */
+	readonly isPresent: boolean;
+	readonly leasedBlocks: readonly number[];
+	readonly hasReservation: boolean;
+	/**
+	 * Whether the machine is active without a lease: it is testing the smallest exponents, or pausing between two
+	 * searches.
+	 */
+	readonly searchesUnleased: boolean;
+	/** How long the machine has been connected without a lease. */
+	readonly idleSeconds: number;
+	readonly lastContact: number | null;
+}
+
+/** This node's search range. `left` counts its remaining exponents, and is null if the range has no end. */
+export interface OwnRange extends Range {
+	readonly left: number | null;
+}
+
+export function activityOf(machine: Machine, own: OwnRange): Activity {
+	const { status, isPresent, hasReservation } = machine;
+	if (isRejected(machine)) return "rejected";
+	const isRangeDone = own.left === 0 && otherRangeOf(machine, own) === null;
+	if (!isPresent) {
+		if (status?.activity === "leaving" && !hasReservation) return "left";
+		return status?.role === "job" && isRangeDone ? "finished" : "silent";
+	}
+	if (status?.activity === "leaving" || status?.activity === "paused") return status.activity;
+	if (status?.role === "relay") return "relaying";
+	if (status?.activity === "finished" && !hasReservation) return "finished";
+	if (machine.leasedBlocks.length > 0 || hasReservation) return "working";
+	if (isRangeDone) return "finished";
+	return machine.searchesUnleased ? "working" : "idle";
+}
+
+function isRejected({ trust }: Machine): boolean {
+	return trust === "rejected" || trust === "forked";
+}
+
+function otherRangeOf({ status }: Machine, own: Range): Range | null {
+	if (status === undefined || (status.from === own.from && status.to === own.to)) return null;
+	return { from: status.from, to: status.to };
+}
+
+/** Returns a function that gives a machine's display name. Machines that signed the same name share a display name. */
+export function machineNames(machines: readonly Machine[]): (machine: Machine) => string {
+	const firstByName = new Map(machines.toReversed().map((machine) => [machine.name, machine]));
+	const nameOf = memberNames([...firstByName.values()]);
+	return ({ key, name }) => nameOf(name === "" ? key : firstByName.get(name)!.key);
+}
+
+/** Returns a function that gives a machine's label: its display name with its port or id. */
+export function machineLabels(machines: readonly Machine[]): (machine: Machine) => string {
+	const nameOf = machineNames(machines);
+	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine), machine.alias);
+}
+
+/**
+ * Returns the rows of the member table. Machines with the same name and range share a row. This node's row comes first,
+ * then the most active.
+ */
+export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMember[] {
+	const nameOf = machineNames(machines);
+	const labelOf = machineLabels(machines);
+	const rangeOf = (machine: Machine): Range | null => (machine.isPresent ? otherRangeOf(machine, own) : null);
+	const groupOf = (machine: Machine): string => (JOB_NAME.test(machine.name) ? ALL_JOBS : nameOf(machine));
+	const groups = Map.groupBy(machines, (each) => JSON.stringify([groupOf(each), rangeOf(each), isRejected(each)]));
+	const rows = Array.from(groups.values(), (group): ClubMember => {
+		const activities = Map.groupBy(group, (machine) => activityOf(machine, own));
+		const sum = (field: "tests" | "factors" | "checks"): number => group.reduce((all, each) => all + each[field], 0);
+		return {
+			name: (group.length === 1 ? nameOf : groupOf)(group[0]!),
+			label: (group.length === 1 ? labelOf : groupOf)(group[0]!),
+			is_own: group.some(({ trust }) => trust === "own"),
+			machines: ACTIVITIES.flatMap((activity) => {
+				const count = activities.get(activity)?.length ?? 0;
+				return count === 0 ? [] : { activity, count };
+			}),
+			other_range: rangeOf(group[0]!),
+			tests: sum("tests"),
+			factors: sum("factors"),
+			checks: sum("checks"),
+			is_connected: group.some(({ isConnected }) => isConnected),
+			last_contact: group.reduce((latest, { lastContact }) => Math.max(latest, lastContact ?? 0), 0) || null,
+		};
+	});
+	const rankOf = (row: ClubMember): number => (row.is_own ? -1 : ACTIVITIES.indexOf(row.machines[0]!.activity));
+	return rows.sort((a, b) => rankOf(a) - rankOf(b) || b.tests - a.tests || a.name.localeCompare(b.name));
+}
+
+/** A machine whose range differs from this node's. `range` describes that range, as far as it is known. */
+export interface Elsewhere {
+	readonly machine: Machine;
+	readonly range: string;
+}
+
+/** Lists the machines that are searching outside this node's range. Empty until this node's range is done. */
+export function searchingElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
+	if (own.left !== 0) return [];
+	const isOutside = (from: number, to: number | null): boolean => from < own.from || (to ?? Infinity) > own.to!;
+	return othersPresent(machines).flatMap((machine) => {
+		const { status, leasedBlocks } = machine;
+		if (status === undefined) {
+			const block = leasedBlocks.find((start) => start > own.to! || blockOf(start).end <= own.from);
+			return block === undefined ? [] : { machine, range: `near ${block}` };
+		}
+		const isSearching = status.activity === "working" || status.activity === "paused";
+		return isSearching && isOutside(status.from, status.to) ? { machine, range: describeRange(status) } : [];
+	});
+}
+
+/** Lists the machines that are idle because they have a different range. Empty once this node's range is done. */
+export function idleElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
+	if (own.left === 0) return [];
+	const hasPlenty = (own.left ?? Infinity) >= PLENTY_OF_EXPONENTS;
+	return othersPresent(machines).flatMap((machine) => {
+		const { status, tests, idleSeconds, hasReservation } = machine;
+		if (status === undefined) {
+			const isIdle =
+				hasPlenty && tests > 0 && !hasReservation && !machine.searchesUnleased && idleSeconds >= IDLE_AFTER_SECONDS;
+			return isIdle ? { machine, range: "" } : [];
+		}
+		const isIdle = status.activity === "finished" && otherRangeOf(machine, own) !== null;
+		return isIdle ? { machine, range: describeRange(status) } : [];
+	});
+}
+
+function othersPresent(machines: readonly Machine[]): Machine[] {
+	return machines.filter((machine) => machine.trust !== "own" && machine.isPresent && !isRejected(machine));
+}
+
+function describeRange({ from, to }: Range): string {
+	return `from ${from} ${to === null ? "upwards" : `to ${to}`}`;
+}

@@ -1,0 +1,135 @@
+// Finds results and proofs that exist only on this node, so that its owner is warned before leaving and deleting the
+// folder. Data counts as delivered only once a peer has confirmed storing it: peer-memory.ts tracks that for results,
+// and proof-files.ts for proofs. In a club (a private network), the peers that held a copy may have left since, so
+// findOfClub() also considers which members remain.
+import { resolve } from "node:path";
+import { isComputedByOthers } from "../../gimps/result.ts";
+import type { ProofFiles } from "../compute/proofs/proof-files.ts";
+import type { Core } from "../../search/core/core.ts";
+import { isOutOfReach } from "../../platform/write-fence.ts";
+import { recordsOf } from "../../search/batch.ts";
+import { MAX_BATCHES_PER_WANT } from "../../search/limits.ts";
+import { claimsPrime, type ResultRecord } from "../../search/record.ts";
+import type { NodeDatabase } from "../../storage/node-database.ts";
+import type { PeerMemory } from "../peers/peer-memory.ts";
+import type { ClubResults } from "./club-results.ts";
+import type { Machine } from "./roster.ts";
+
+const MAX_NAMED = 10;
+
+interface Dependencies {
+	readonly clock: { readonly now: () => number };
+	readonly core: Core;
+	readonly peerMemory: Pick<PeerMemory, "deliveredSeq">;
+	readonly untilStored: () => Promise<unknown>;
+	readonly database: Pick<NodeDatabase, "batches">;
+	readonly proofs: Pick<ProofFiles, "unexported" | "unsent">;
+	readonly clubResults: Pick<ClubResults, "unreported">;
+}
+
+export interface Undelivered {
+	readonly results: number;
+	readonly proofs: number;
+	/** A description for users, such as "2 results (the prime M9689, M9697) and 1 proof (M9689)". */
+	readonly what: string;
+}
+
+export class SoleCopies {
+	readonly #node: Dependencies;
+	readonly #key: string;
+	readonly #folder: string;
+
+	constructor(node: Dependencies, key: string, folder: string) {
+		this.#node = node;
+		this.#key = key;
+		this.#folder = folder;
+	}
+
+	get remedy(): string {
+		return `keep ${resolve(this.#folder)} until the node has synced with another member, or report them with gimps-node results --export FOLDER`;
+	}
+
+	get clubRemedy(): string {
+		return `keep ${resolve(this.#folder)}, or report them with gimps-node results --export FOLDER --all`;
+	}
+
+	/** Returns this node's results and proofs that no peer has confirmed; null if there are none. */
+	async find(): Promise<Undelivered | null> {
+		const { results, isComplete } = await this.#results();
+		const proofs = (await this.#node.proofs.unsent()).filter((exponent) => !this.#isConfirmed(exponent));
+		const primes = results.filter(claimsPrime).map(({ exponent }) => `the prime M${exponent}`);
+		const others = results.filter((record) => !claimsPrime(record)).map(({ exponent }) => `M${exponent}`);
+		const found = summarize(results.length, [...new Set([...primes, ...others])], proofs);
+		if (isComplete && !isOutOfReach(this.#folder)) return found;
+		const unknown = "its latest work, which cannot be read from its disk now";
+		return { results: 0, proofs: 0, ...found, what: found === null ? unknown : `${found.what}, or ${unknown}` };
+	}
+
+	/**
+	 * Returns the unexported results and proofs, from any member, that would be lost with this node because the other
+	 * members with a copy have left or are leaving. Returns null if there are none.
+	 */
+	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
+		const { clock, clubResults, core, proofs } = this.#node;
+		const others = machines.filter(({ trust }) => trust !== "own");
+		const isLeaving = ({ status }: Machine): boolean => status?.activity === "leaving";
+		const remaining = others.filter((machine) => machine.isPresent && !isLeaving(machine));
+		// No warning is needed while a relay (a node without workers) remains, because it collects all results and proofs.
+		if (others.length === 0 || remaining.some(({ status }) => status?.role === "relay")) return null;
+		const isAlone = remaining.length === 0;
+		const hasOnlyOwnResults = others.every(({ tests, factors }) => tests + factors === 0);
+		// No warning is needed if this node computed all results and some member is merely offline. That member still has
+		// the delivered results, and find() reports the undelivered ones.
+		if (isAlone && hasOnlyOwnResults && !others.every(isLeaving)) return null;
+		const holders = new Set(remaining.map(({ key }) => key));
+		const isKeptElsewhere = (exponent: number): boolean => {
+			const { results = [] } = core.exponentStatus(clock.now(), exponent) ?? {};
+			return results.some(({ key, kind }) => kind === "factor" || (kind === "PRP" && holders.has(key)));
+		};
+		const unexported = await proofs.unexported();
+		const unsent = new Set(await proofs.unsent());
+		const keptProofs = unexported.filter((exponent) => !unsent.has(exponent) && !isKeptElsewhere(exponent));
+		return summarize(isAlone ? clubResults.unreported : 0, ["all that were not exported"], keptProofs);
+	}
+
+	/**
+	 * Reads this node's undelivered results. `isComplete` is false if batches that no peer has confirmed cannot be read,
+	 * or are not written yet.
+	 */
+	async #results(): Promise<{ readonly results: ResultRecord[]; readonly isComplete: boolean }> {
+		const { core, database, peerMemory, untilStored } = this.#node;
+		const unsigned = core.unpublishedResults.filter((record) => !isComputedByOthers(record));
+		const lastSeq = core.ownBatchCount;
+		await untilStored();
+		const results: ResultRecord[] = [];
+		let seq = peerMemory.deliveredSeq + 1;
+		while (seq <= lastSeq) {
+			const count = Math.min(MAX_BATCHES_PER_WANT, lastSeq + 1 - seq);
+			// Ignore a read error here, because the database already logs it.
+			const read = await database.batches([[this.#key, seq, count]]).catch(() => null);
+			if (read === null || read.batches.length === 0) break;
+			results.push(...read.batches.flatMap(recordsOf).filter((record) => !isComputedByOthers(record)));
+			seq += read.batches.length;
+		}
+		return { results: [...results, ...unsigned], isComplete: seq > lastSeq };
+	}
+
+	/** Whether another key has checked the proof or repeated the test, or has found a factor. */
+	#isConfirmed(exponent: number): boolean {
+		const { results = [] } = this.#node.core.exponentStatus(this.#node.clock.now(), exponent) ?? {};
+		const own = results.find(({ key, kind }) => key === this.#key && kind === "PRP");
+		return results.some(({ key, kind, res64 }) => kind === "factor" || (key !== this.#key && res64 === own?.res64));
+	}
+}
+
+function summarize(results: number, resultNames: readonly string[], proofs: readonly number[]): Undelivered | null {
+	const proofNames = proofs.map((exponent) => `M${exponent}`);
+	const parts = [...describe("result", results, resultNames), ...describe("proof", proofs.length, proofNames)];
+	return parts.length === 0 ? null : { results, proofs: proofs.length, what: parts.join(" and ") };
+}
+
+function describe(noun: string, count: number, names: readonly string[]): string[] {
+	if (count === 0) return [];
+	const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
+	return [`${count} ${noun}${count === 1 ? "" : "s"} (${names.slice(0, MAX_NAMED).join(", ")}${more})`];
+}

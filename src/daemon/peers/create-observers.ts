@@ -1,0 +1,51 @@
+// Builds the components that observe a node's peers for `status` and the dashboard. They track display names (labels),
+// machines that run with a copy of the same key (clones), and connections that keep dropping. create-node.ts calls
+// this.
+import { fieldsOf } from "../../common/loose-json.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { NodeDatabase } from "../../storage/node-database.ts";
+import type { NodeConfig } from "../../options/options.ts";
+import { computerName } from "./lan.ts";
+import type { Emit, NodeEvents } from "../logging/events.ts";
+import { NameExchange } from "./name-exchange.ts";
+import { Clones } from "./clones.ts";
+import { Labels, type Self } from "./labels.ts";
+import { UnstableLinks } from "./unstable-links.ts";
+
+interface Dependencies {
+	readonly self: Self;
+	readonly core: Core;
+	readonly database: NodeDatabase;
+	readonly emit: Emit;
+	readonly now: () => number;
+}
+
+export function createObservers(config: NodeConfig, { self, core, database, emit, now }: Dependencies) {
+	const signedNameOf = (key: string): string => database.summaries.get(key)?.name ?? "";
+	const labels = new Labels(self, { keyOf: (id) => core.peerKeys.get(id), signedNameOf });
+	if (config.lan) {
+		const name = config.name ?? computerName();
+		if (name !== undefined) labels.setLanName(self.id, name);
+		if (config.advertise !== null) labels.setAddress(self.id, config.advertise);
+	}
+	for (const { finder, message } of database.restored.primes) {
+		const address = fieldsOf(message)["msg_originator_addr"];
+		if (finder !== self.id && typeof address === "string") labels.setAddress(finder, address);
+	}
+	const clones = new Clones(self.id, now, (peer, hint) => emit("clone-found", { peer, hint }));
+	const unstableLinks = new UnstableLinks();
+	/** Emits an event, after the observers have seen it. */
+	const observeAndEmit: Emit = (name, fields) => {
+		if (name === "link-opened") unstableLinks.onOpened(now(), (fields as NodeEvents["link-opened"]).peer);
+		if (name === "link-closed") {
+			const { peer, reason, still_linked: isStillLinked } = fields as NodeEvents["link-closed"];
+			if (isStillLinked !== true) unstableLinks.onClosed(now(), peer, reason);
+		}
+		if (name === "address-changed" && config.lan) {
+			labels.setAddress(self.id, (fields as NodeEvents["address-changed"]).address);
+		}
+		emit(name, fields);
+	};
+	const nameExchange = new NameExchange({ id: self.id, usesLan: config.lan, labels, clones });
+	return { labels, clones, unstableLinks, nameExchange, observeAndEmit };
+}

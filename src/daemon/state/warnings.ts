@@ -1,0 +1,121 @@
+// The warnings of `gimps-node status` and of the dashboard. An ongoing problem, such as having no peers, is shown for
+// as long as it lasts, and recent events supply its cause. A one-off failure, such as a failed save, is shown for an
+// hour.
+import type { TestingState } from "../../status/observations.ts";
+import type { AddressState, HuntState } from "../../status/node-state.ts";
+import { EXPORT_HINT } from "../compute/proofs/prune-proofs.ts";
+import type { RecentEvents } from "../logging/recent-events.ts";
+
+/** How long a failure is shown. A failed test is retried within this time, so a persistent problem stays visible. */
+const FAILURE_SHOWN_MS = 3_600_000;
+/** A test counts as stalled only after this long, because some steps of a long test report nothing for minutes. */
+const STALLED_AFTER_SECONDS = 1_800;
+
+export interface Observations {
+	/** The current value of performance.now(). */
+	readonly now: number;
+	readonly recent: RecentEvents;
+	/** Whether the node should have peers, and has none. */
+	readonly isIsolated: boolean;
+	readonly addresses: readonly AddressState[];
+	readonly join: string | null;
+	/** The addresses in --dht-bootstrap; null for the public DHT. */
+	readonly dhtBootstrap: readonly string[] | null;
+	readonly isStorageFailing: boolean;
+	readonly hasGivenUp: boolean;
+	readonly paused: HuntState["paused"];
+	readonly testing: readonly Pick<TestingState, "program">[];
+	/**
+	 * An exponent that another node is working on, if all other nodes work far from this node's range; otherwise null.
+	 */
+	readonly distantWork: number | null;
+	/**
+	 * Warnings about club members that search a different range. They replace the less specific `distantWork` warning.
+	 */
+	readonly ofClub: readonly string[];
+	/**
+	 * The exponents that this node is testing as new, although an imported GIMPS list already marks them as composite.
+	 */
+	readonly listedTests: readonly number[];
+	/** The warnings about --program. */
+	readonly ofPrograms: readonly string[];
+	readonly proofsOverLimit: number;
+}
+
+export function warningsOf(observed: Observations): string[] {
+	const { recent, distantWork } = observed;
+	const warnings: string[] = [];
+	if (observed.isIsolated) {
+		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine for now.`);
+	}
+	const unreachable = recent.latest("not-reachable")?.fields;
+	if (unreachable !== undefined) warnings.push(`Other machines cannot connect: ${unreachable.hint}.`);
+	if (observed.isStorageFailing) {
+		warnings.push(`Results cannot be stored: ${recent.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
+	}
+	if (observed.hasGivenUp) {
+		warnings.push("The search has stopped after several wrong results: check this machine with gimps-node torture.");
+	}
+	if (isStalled(observed)) {
+		warnings.push(
+			"Nothing has been computed for over half an hour: if other programs are using all cores, restart the node with --nice 0.",
+		);
+	}
+	warnings.push(...observed.ofClub);
+	if (distantWork !== null && observed.ofClub.length === 0) {
+		warnings.push(`The other nodes are searching a distant range, near ${distantWork}: check --from and --to.`);
+	}
+	for (const exponent of observed.listedTests) {
+		warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} cancels its test.`);
+	}
+	if (observed.proofsOverLimit > 0) {
+		warnings.push(
+			`When the last proof was stored, unchecked and unexported ones exceeded --proof-disk: ${EXPORT_HINT}.`,
+		);
+	}
+	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
+}
+
+/** Explains why no peer is connected, from the latest connection attempts. Addresses in --peers take precedence. */
+function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observations): string {
+	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
+		if (dhtBootstrap === null) return "the DHT is not responding; check the internet connection";
+		return `the DHT is not responding; check that gimps-node dht is running at ${dhtBootstrap.join(" or ")}`;
+	}
+	const others = addresses.filter(({ cause }) => cause !== "self");
+	const configured = others.filter(({ source }) => source === "configured");
+	const [first, ...more] = configured.length > 0 ? configured : others.filter(({ state }) => state === "failed");
+	if (first !== undefined) {
+		const peer = first.source === "configured" ? first.address : `the ${first.source} peer ${first.address}`;
+		const rest = more.length === 0 ? "" : `, and ${more.length} more (see gimps-node status --addresses)`;
+		return `could not reach ${peer} (${first.hint?.split(";")[0] ?? "no answer yet"})${rest}`;
+	}
+	// Report a refused connection only if no connection has succeeded since.
+	const last = recent.latest("own-id-met", "outsider-refused", "link-opened");
+	if (last?.name === "outsider-refused") return `refused ${last.fields.host} (${last.fields.reason})`;
+	if (last?.name === "own-id-met" && last.fields.direction === "accepted") {
+		return `refused ${last.fields.address} (${last.fields.hint})`;
+	}
+	return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
+}
+
+function isStalled({ now, paused, recent, testing }: Observations): boolean {
+	// Never report a stall while an external program is running, because its CPU time is not measured.
+	if (paused !== null || testing.length === 0 || testing.some(({ program }) => program !== undefined)) return false;
+	const { seconds_idle: idleSeconds = 0, tests_running: running = 0 } = recent.latest("searching")?.fields ?? {};
+	const resumedAt = recent.latest("resumed")?.at ?? Number.NEGATIVE_INFINITY;
+	return running > 0 && Math.min(idleSeconds, (now - resumedAt) / 1_000) > STALLED_AFTER_SECONDS;
+}
+
+function recentFailures({ now, recent }: Observations): string[] {
+	const ifRecent = <Fields>(event: { readonly at: number; readonly fields: Fields } | undefined): Fields | undefined =>
+		event !== undefined && now - event.at < FAILURE_SHOWN_MS ? event.fields : undefined;
+	const causes = {
+		"A test failed": ifRecent(recent.latest("search-failed"))?.err.message,
+		"A save failed": ifRecent(recent.engineWarning("save-failed"))?.engine,
+		"A proof could not be stored or checked": ifRecent(recent.latest("proof-failed"))?.reason,
+	};
+	return Object.entries(causes).flatMap(([what, cause]) =>
+		cause === undefined ? [] : `${what} within the last hour: ${cause}`,
+	);
+}

@@ -1,0 +1,220 @@
+// What a dashboard remembers, so that a browser that connects later can show past events: how each prime spread, and
+// the speed of each node over time. It polls GET /finds of every node and collects the answers (finds.ts); serve.ts
+// sends each change to the browsers. The primes are also written to a file, if one is given, so that they survive a
+// restart of the dashboard.
+import { setTimeout as delay } from "node:timers/promises";
+import { attempt } from "../common/attempt.ts";
+import { writeAtomically } from "../platform/atomic-file.ts";
+import { readFile } from "../platform/retrying-files.ts";
+import type { SeenFinds } from "../status/observations.ts";
+import type { NodeState } from "../status/node-state.ts";
+import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "../status/finds.ts";
+import type { Find } from "../status/merge-finds.ts";
+import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
+import { fieldsOf, listOf } from "../common/loose-json.ts";
+
+/**
+ * How often the nodes are polled for primes; the shorter interval applies while someone is viewing the dashboard.
+ * Polling is needed because a node sends no message when it confirms a prime.
+ */
+const POLL_INTERVAL_MS = 5_000;
+const WATCHED_POLL_INTERVAL_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 5_000;
+const FIRST_SAMPLE_INTERVAL_MS = 15_000;
+/**
+ * The limit on stored speed samples. When it is reached, every other sample is dropped and the sampling interval
+ * doubles: to 30 s after 2 hours, to 1 min after 4 hours.
+ */
+const MAX_SAMPLES = 480;
+/**
+ * Differences of up to this much between a node's clock and ours are ignored, because an HTTP request cannot measure
+ * them reliably.
+ */
+const CLOCK_TOLERANCE_SECONDS = 1;
+
+/** The speed of all nodes at one moment. */
+export interface PaceSample {
+	/** Unix seconds. */
+	readonly at: number;
+	/** Squarings per second of each node, in the order of the list of nodes; null for a node that reported no speed. */
+	readonly squarings: readonly (number | null)[];
+}
+
+/** The whole history, or the part of it that has changed. */
+export interface HistoryPart {
+	readonly finds: readonly Find[];
+	readonly pace: readonly PaceSample[];
+}
+
+export class History {
+	readonly #nodes: WatchedNodes;
+	readonly #file: string | undefined;
+	readonly #finds = new Finds();
+	readonly #listeners = new Set<(change: HistoryPart) => void>();
+	/** The revision in each node's last answer. The next request asks only for what has changed since then. */
+	readonly #revisions = new Map<WatchedNode, number>();
+	/**
+	 * The latest reset and the public key that each node has reported. A change of either means that it has started over.
+	 */
+	readonly #runs = new Map<WatchedNode, { readonly reset: number | undefined; readonly key: string | undefined }>();
+	readonly #closing = new AbortController();
+	readonly #closed: Promise<void>;
+	#samples: PaceSample[] = [];
+	#sampleIntervalMs = FIRST_SAMPLE_INTERVAL_MS;
+	#isDirty = false;
+
+	constructor(nodes: WatchedNodes, file?: string) {
+		this.#nodes = nodes;
+		this.#file = file;
+		nodes.onEvent = (event) => this.#onNodeEvent(event);
+		this.#closed = this.#pollUntilClosed();
+	}
+
+	get all(): HistoryPart {
+		return { finds: this.#finds.list(), pace: this.#samples };
+	}
+
+	/** Calls the listener with each change to the history. Returns the function that unsubscribes. */
+	onChange(listener: (change: HistoryPart) => void): () => void {
+		this.#listeners.add(listener);
+		return () => this.#listeners.delete(listener);
+	}
+
+	/** Stops polling, and resolves once the history file is written. Can be called repeatedly. */
+	close(): Promise<void> {
+		this.#closing.abort();
+		return this.#closed;
+	}
+
+	async #pollUntilClosed(): Promise<void> {
+		await this.#load();
+		let sampledAt = 0;
+		while (!this.#closing.signal.aborted) {
+			await Promise.all(this.#nodes.list.map((node) => this.update(node)));
+			if (Date.now() - sampledAt >= this.#sampleIntervalMs) {
+				sampledAt = Date.now();
+				await this.#sampleSpeed(sampledAt);
+			}
+			await this.#save();
+			const intervalMs = this.#listeners.size > 0 ? WATCHED_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+			await delay(intervalMs, undefined, { signal: this.#closing.signal, ref: false }).catch(() => {});
+		}
+		await this.#save();
+	}
+
+	/** Polls a node immediately if it has sent or received a PRIME, or has become reachable. */
+	#onNodeEvent({ node, event, value }: MergedEvent): void {
+		const hasPrime =
+			event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
+		if (hasPrime || value["reachable"] === true) void this.update(node);
+	}
+
+	/**
+	 * Asks a node what it has seen of primes and test broadcasts since the last request, and adds that to the history.
+	 */
+	async update(node: WatchedNode): Promise<void> {
+		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
+		const revision = this.#revisions.get(node) ?? 0;
+		const requestedAt = Date.now() / 1_000;
+		const answer =
+			node.api?.view.finds(revision, true) ??
+			(await this.#fetch<SeenFinds>(node, `finds?after=${revision}&since_reset`));
+		const now = Date.now() / 1_000;
+		if (answer === null || !Array.isArray(answer.finds) || node.id === null) return;
+		// Ignore an outdated answer from an overlapping request, because it could restore primes that a reset has
+		// discarded.
+		const latest = this.#revisions.get(node) ?? 0;
+		if (latest !== revision && answer.revision < latest) return;
+		const hasStartedOver = this.#hasStartedOver(node, answer.reset);
+		this.#revisions.set(node, answer.revision);
+		if (typeof answer.now === "number") updateClockOffset(node, answer.now, requestedAt, now);
+
+		const changedKeys = new Set(hasStartedOver ? this.#finds.forget(node.id) : []);
+		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
+			// Skip the clock correction if it would move a timestamp into the future: that timestamp predates the change in
+			// the node's clock.
+			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
+			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
+			const key = seen && this.#finds.add(node.id, seen);
+			if (key !== null) changedKeys.add(key);
+		}
+		if (changedKeys.size === 0) return;
+		this.#isDirty = true;
+		this.#notify({ finds: [...changedKeys].flatMap((key) => this.#finds.get(key) ?? []), pace: [] });
+	}
+
+	/**
+	 * Whether a node was reset or has a new key, for example because its folder was deleted. A plain restart does not
+	 * count.
+	 */
+	#hasStartedOver(node: WatchedNode, reset: number | undefined): boolean {
+		const previous = this.#runs.get(node);
+		this.#runs.set(node, { reset, key: node.key });
+		return (reset !== undefined && reset !== previous?.reset) || (previous?.key ?? node.key) !== node.key;
+	}
+
+	async #sampleSpeed(nowMs: number): Promise<void> {
+		const states = await Promise.all(this.#nodes.list.map((node) => this.#fetchState(node)));
+		const sample = { at: nowMs / 1_000, squarings: states.map((state) => state?.search?.squarings_per_second ?? null) };
+		this.#samples.push(sample);
+		this.#notify({ finds: [], pace: [sample] });
+		if (this.#samples.length < MAX_SAMPLES) return;
+		this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
+		this.#sampleIntervalMs *= 2;
+	}
+
+	#notify(change: HistoryPart): void {
+		for (const listener of this.#listeners) listener(change);
+	}
+
+	async #fetchState(node: WatchedNode): Promise<NodeState | null> {
+		return node.api?.view.state() ?? (await this.#fetch<NodeState>(node, "state"));
+	}
+
+	#fetch<Answer>(node: WatchedNode, path: string): Promise<Answer | null> {
+		return fetchJson<Answer>(
+			node,
+			path,
+			AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
+		);
+	}
+
+	/** Loads the history file, which has one Find per line. Invalid lines are skipped. */
+	async #load(): Promise<void> {
+		if (this.#file === undefined) return;
+		const text = String(await readFile(this.#file).catch(() => ""));
+		for (const line of text.split("\n")) {
+			attempt(() => {
+				const find = readFind(JSON.parse(line));
+				// Skip primes recorded by an earlier cluster with different node ids, so that the dashboard shows when the
+				// current nodes find them.
+				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) {
+					this.#finds.restore(find);
+				}
+			}, undefined);
+		}
+	}
+
+	async #save(): Promise<void> {
+		if (this.#file === undefined || !this.#isDirty) return;
+		this.#isDirty = false;
+		const primes = this.#finds.list().filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
+		const lines = primes.map((find) => `${JSON.stringify(find)}\n`);
+		// The history is not essential. If the disk is full, we try again after the next poll.
+		await writeAtomically(this.#file, lines).catch(() => {
+			this.#isDirty = true;
+		});
+	}
+}
+
+/**
+ * Estimates a node's clock offset. The node read `nodeTime` between our request and its answer, so any distance from
+ * that interval is clock error.
+ */
+function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
+	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
+	// A small change of the offset is ignored: with a slightly different timestamp, a message that we already have would
+	// look like a new one.
+	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
+	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
+}

@@ -1,0 +1,98 @@
+// Compiles and links the JavaScript or TypeScript files of a student's solution into callable functions, in a browser
+// or in Node. The exercise's checker and the nodes of `cluster --respond` both use this loader, so they accept exactly
+// the same files.
+import { transform } from "sucrase";
+import type { UserRespond } from "../protocol/custom-respond.ts";
+import { functionsOf } from "../protocol/user-functions.ts";
+import { importText } from "./import-text.ts";
+
+/** The other files of a submission, by their paths relative to the folder of its main file. */
+export type Helpers = Readonly<Record<string, string>>;
+type Exports = Record<string, unknown>;
+type ModuleBody = (module: { exports: Exports }, exports: Exports, require: (name: string) => Exports) => void;
+
+const EXTENSIONS = ["", ".ts", ".js", ".mjs", ".cjs", "/index.ts", "/index.js"];
+
+/** The paths of the files that this code may import. `importer` is its own path. */
+export function pathsImportedBy(code: string, importer: string): string[] {
+	const imports = code.matchAll(/\b(?:from|import|require)\s*\(?\s*["']([^"'\n]+)["']/g);
+	return [...imports].flatMap(([, name]) => pathsOfImport(name!, importer));
+}
+
+/** The paths that `import name` in the file `importer` may mean, the most likely first. */
+function pathsOfImport(name: string, importer: string): string[] {
+	if (!name.startsWith(".")) return [];
+	const parts = importer.split("/").slice(0, -1);
+	for (const part of name.split("/")) {
+		if (part === ".." && parts.pop() === undefined) return [];
+		if (part !== ".." && part !== ".") parts.push(part);
+	}
+	const path = parts.join("/");
+	return [...EXTENSIONS.map((extension) => path + extension), path.replace(/\.js$/, ".ts")];
+}
+
+/**
+ * Returns the file as the body of a CommonJS module, without types and with the same line numbers. Throws a SyntaxError
+ * whose stack is `file` and the line.
+ */
+export function toCommonJs(code: string, file: string): string {
+	try {
+		return transform(code.replace(/^#!/, "//"), { transforms: ["typescript", "imports"], disableESTransforms: true })
+			.code;
+	} catch (error) {
+		const { message, loc } = error as Error & { readonly loc?: { readonly line: number } };
+		const syntaxError = new SyntaxError(message.replace(/ \(\d+:\d+\)$/, ""));
+		throw Object.assign(syntaxError, { stack: loc === undefined ? "" : `${file}:${loc.line}` });
+	}
+}
+
+/**
+ * Compiles a solution's main file and its helpers, and returns a function that runs them afresh and returns the user's
+ * functions. Each file becomes a function, because an ES module runs only once and importing it for each of a thousand
+ * nodes would take seconds. `nameOf` gives a file's name in stack traces; the main file's path is "".
+ */
+export async function link(
+	code: string,
+	helpers: Helpers,
+	nameOf: (path: string) => string,
+): Promise<() => UserRespond> {
+	const bodies = new Map([["", await compile(code, nameOf(""))]]);
+	for (const [path, text] of Object.entries(helpers)) {
+		const body = await compile(text, nameOf(path)).catch((error: unknown) => {
+			throw new Error(`${String(error)} (in ${path})`);
+		});
+		bodies.set(path, body);
+	}
+	return () => {
+		const modules = new Map<string, { exports: Exports }>();
+		const run = (path: string): Exports => {
+			if (!modules.has(path)) {
+				const module = { exports: {} };
+				modules.set(path, module);
+				bodies.get(path)!(module, module.exports, (name) => importFrom(path, name));
+			}
+			return modules.get(path)!.exports;
+		};
+		const importFrom = (importer: string, name: string): Exports => {
+			if (name === "gimps-node/respond") return {};
+			const path = pathsOfImport(name, importer).find((each) => Object.hasOwn(helpers, each));
+			if (path !== undefined) return run(path);
+			throw new Error(`cannot import "${name}": a solution can import only its own files, not packages`);
+		};
+		const exported = run("");
+		// With `module.exports = respond`, the module itself is the function, so treat it as the default export.
+		return functionsOf(typeof exported === "function" ? { ...(exported as Exports), default: exported } : exported);
+	};
+}
+
+async function compile(code: string, file: string): Promise<ModuleBody> {
+	// The code is wrapped in a second, inner function, so that it can declare its own `module`, `exports` or `require`.
+	const body = toCommonJs(code, file);
+	const importAs = (kind: "" | "async") =>
+		importText(`export default (module, exports, require) => (${kind} () => {${body}\n})()`, file);
+	const module = await importAs("").catch(async () => {
+		await importAs("async");
+		throw new Error('a solution cannot run "await" outside a function');
+	});
+	return module["default"] as ModuleBody;
+}

@@ -1,0 +1,51 @@
+// Tracks the --respond file and the user's files that it imports. Changes are detected by polling, which also works
+// with editors that replace a file.
+import { statSync } from "node:fs";
+import { createRequire } from "node:module";
+import { sep } from "node:path";
+import { attempt } from "../common/attempt.ts";
+
+/** Node's cache of the modules that were loaded with require(), by their paths. */
+export const requireCache = createRequire(import.meta.url).cache;
+
+export class SourceFiles {
+	readonly #stamps = new Map<string, string | undefined>();
+
+	get paths(): string[] {
+		return [...this.#stamps.keys()];
+	}
+
+	/**
+	 * Watches an imported file. Call this before the file is read, so that no change is missed. Installed packages are
+	 * ignored.
+	 */
+	addImport(path: string): void {
+		if (!path.includes(`${sep}node_modules${sep}`)) this.add(path);
+	}
+
+	add(path: string): void {
+		if (!this.#stamps.has(path)) this.#stamps.set(path, stampOf(path));
+	}
+
+	/**
+	 * Whether any watched file has changed since the last call. A missing file counts as unchanged, since an editor may
+	 * be replacing it.
+	 */
+	hasChanged(): boolean {
+		let hasChanged = false;
+		for (const [path, before] of this.#stamps) {
+			// Pick up new dependencies, because the user's function may call require() long after its file was loaded.
+			for (const { filename } of requireCache[path]?.children ?? []) this.addImport(filename);
+			const stamp = stampOf(path) ?? before;
+			hasChanged ||= stamp !== before;
+			this.#stamps.set(path, stamp);
+		}
+		return hasChanged;
+	}
+}
+
+/** Returns a string that changes whenever the file does; undefined if the file is missing. */
+function stampOf(path: string): string | undefined {
+	const stats = attempt(() => statSync(path), undefined);
+	return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
+}

@@ -1,0 +1,162 @@
+// Builds the part of the overview (overview.ts) that describes the whole club, meaning all nodes that share a search:
+// its primes, its progress through the range, and what each member is doing. `status` and the dashboard display it.
+import { JOB_NAME } from "../../common/member-names.ts";
+import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
+import type { Activity } from "../node-state.ts";
+import {
+	formatCount,
+	formatEstimate,
+	formatTime,
+	type OverviewRow,
+	type OverviewTable,
+	type Tone,
+	withOmitted,
+} from "./overview-parts.ts";
+import type { ShownState } from "../reading.ts";
+import { formatShare } from "./running-tests.ts";
+
+type ClubMember = NonNullable<ShownState["club"]>["members"][number];
+
+const MAX_RESERVATION_ROWS = 20;
+const MAX_NAMED_PRIMES = 3;
+const TONES: Partial<Record<Activity | "unknown", Tone>> = { working: "good", relaying: "good", rejected: "bad" };
+
+/** One labelled line of the overview. `detail` is a secondary remark. */
+export interface Fact {
+	readonly label: string;
+	readonly text: string;
+	readonly detail?: string;
+}
+
+export function clubSummary(state: ShownState, now: number | null) {
+	const { left, is_left_exact: isExact, settled, listed, on_others_word: unverified } = state.search;
+	const { factored, tested, double_checked: twice, primes, disputed } = settled;
+	const done = factored + tested + twice + primes;
+	const kinds = `${formatCount(factored)} factored, ${formatCount(tested + twice)} composite, ${formatCount(primes)} prime`;
+	const facts: Fact[] = [primesFact(state), { label: "Done", text: formatCount(done), detail: kinds }];
+	if (left !== null) facts.push({ label: "Left", text: `${isExact ? "" : "about "}${formatCount(left)}` });
+	if (disputed > 0) facts.push({ label: "Disputed", text: formatCount(disputed) });
+	if (left !== null) facts.push({ label: "Expected end", text: describeEnd(state, now) });
+	facts.push(unreportedFact(state));
+	const notes: string[] = [];
+	if (unverified > 0) {
+		notes.push(`This node has accepted ${formatCount(unverified)} of the results without verifying them.`);
+	}
+	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
+	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
+}
+
+/** The completed fraction of the range; null if the range has no end. */
+function shareDone(done: number, left: number | null): number | null {
+	if (left === null) return null;
+	return left === 0 ? 1 : done / (done + left);
+}
+
+/** The largest primes of the range, each with its finder. */
+function primesFact({ hunt, search }: ShownState): Fact {
+	const { claims = [], primes: verified = [] } = hunt ?? {};
+	const named = new Map(verified.map((exponent) => [exponent, ""]));
+	for (const { exponent, finder, finder_label: label, is_verified: isVerified } of claims) {
+		if (exponent < search.from || exponent > (search.to ?? exponent)) continue;
+		const remarks = [...(finder === null ? [] : [label ?? finder]), ...(isVerified ? [] : ["not verified here"])];
+		named.set(exponent, remarks.length === 0 ? "" : ` (${remarks.join(", ")})`);
+	}
+	const shown = [...named].sort(([a], [b]) => b - a).slice(0, MAX_NAMED_PRIMES);
+	const count = Math.max(named.size, search.settled.primes);
+	if (shown.length === 0) return { label: "Primes", text: count === 0 ? "none" : formatCount(count) };
+	const list = shown.map(([exponent, remarks]) => `M${exponent}${remarks}`).join(", ");
+	return { label: "Primes", text: count > shown.length ? `${list} and ${count - shown.length} more` : list };
+}
+
+/**
+ * Describes how many results have not been exported for GIMPS from this node. Other members may have reported some of
+ * them, which this node cannot know.
+ */
+function unreportedFact({ hunt }: ShownState): Fact {
+	const label = "Not yet reported";
+	const count = hunt?.unreported ?? 0;
+	if (count === 0) return { label, text: "none" };
+	const text = `${formatCount(count)} result${count === 1 ? "" : "s"}`;
+	return { label, text, detail: "by this node: gimps-node results --export FOLDER --all" };
+}
+
+function describeRange({ from, to }: NonNullable<ClubMember["other_range"]>): string {
+	return `from ${formatCount(from)} ${to === null ? "upwards" : `to ${formatCount(to)}`}`;
+}
+
+function describeEnd({ club, search }: ShownState, now: number | null): string {
+	if (search.left === 0) return "the range is done";
+	if (now === null || club == null) return "unknown";
+	const isWorking = ({ machines, other_range: range }: ClubMember): boolean =>
+		range === null && machines.some(({ activity }) => activity === "working");
+	if (club.ends === null) return club.members.some(isWorking) ? "not measured yet" : "unknown: nobody is working on it";
+	const end = formatEstimate(club.ends, now) ?? "unknown";
+	return club.is_first_guess ? `${end} (rough estimate)` : end;
+}
+
+export function memberTable(state: ShownState, now: number | null): OverviewTable {
+	const { members = [], members_omitted: omitted = 0 } = state.club ?? {};
+	const hasSmall = state.search.isShared && state.search.from < MIN_SHARED_EXPONENT;
+	const uncounted = hasSmall
+		? [`Tests below ${formatCount(MIN_SHARED_EXPONENT)} are not counted: each node runs those itself.`]
+		: [];
+	return {
+		title: "Members",
+		columns: ["Name", "State", "Tests", "Factors", "Checks", "Last contact"],
+		rows: members.map((member) => memberRow(member, state.started, now)),
+		notes: [...withOmitted(omitted, "machines with the same --name share one row"), ...uncounted],
+	};
+}
+
+function memberRow(member: ClubMember, startedAt: number, now: number | null): OverviewRow {
+	const { name, machines, other_range: range, tests, factors, checks } = member;
+	const total = machines.reduce((sum, { count }) => sum + count, 0);
+	const states = machines.map(({ activity, count }) => (total === 1 ? activity : `${formatCount(count)} ${activity}`));
+	return {
+		cells: [
+			total === 1 ? member.label || name : `${name} (${formatCount(total)} machines)`,
+			states.join(", ") + (range === null ? "" : `, in the range ${describeRange(range)}`),
+			...[tests, factors, checks].map(formatCount),
+			describeContact(member, startedAt, now),
+		],
+		tone: (now === null ? undefined : TONES[machines[0]?.activity ?? "silent"]) ?? "idle",
+	};
+}
+
+function describeContact(member: ClubMember, startedAt: number, now: number | null): string {
+	const { is_own: isOwn, is_connected: isConnected, last_contact: lastContact } = member;
+	if (isOwn) return "this node";
+	if (isConnected && now !== null) return "connected";
+	if (lastContact === null) return "unknown";
+	// Add "or later" to a time before this node started. Contact times do not survive a restart, so such a time shows
+	// only when the member last published something.
+	return `${formatTime(lastContact)}${lastContact < startedAt ? " or later" : ""}`;
+}
+
+export function reservationTable({ club, search }: ShownState): OverviewTable {
+	const { reservations = [], reservations_omitted: omitted = 0 } = club ?? {};
+	const shown = reservations.slice(0, MAX_RESERVATION_ROWS);
+	const place = search.workers > 0 ? "here" : "on a machine with workers";
+	// Don't suggest --take-over for a silent cluster job, which may only be waiting in its scheduler's queue.
+	const abandoned = reservations.find(({ activity, member }) => activity === "silent" && !JOB_NAME.test(member));
+	return {
+		title: "Reserved by others",
+		columns: ["Number", "Member", "Last reported", "Expires"],
+		rows: shown.map(({ exponent, member, label, activity, done, expires }) => ({
+			cells: [
+				`M${exponent}`,
+				(label || member) + (activity === "working" ? "" : `, ${activity}`),
+				formatShare(done),
+				formatTime(expires),
+			],
+		})),
+		notes: [
+			...withOmitted(omitted + reservations.length - shown.length, "status --exponent P shows any of them"),
+			...(abandoned === undefined
+				? []
+				: [
+						`If a member has gone for good, gimps-node drop ${abandoned.exponent} --take-over tests its exponent ${place}.`,
+					]),
+		],
+	};
+}

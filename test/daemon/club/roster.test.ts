@@ -1,0 +1,158 @@
+// What the overview says about each member of a club, and about its end.
+import { expect, it } from "vitest";
+import { Contacts, type Sighting } from "../../../src/daemon/club/contacts.ts";
+import { timeLeft } from "../../../src/daemon/club/expected-end.ts";
+import {
+	activityOf,
+	idleElsewhere,
+	type Machine,
+	memberRows,
+	searchingElsewhere,
+} from "../../../src/daemon/club/roster.ts";
+import { type MemberStatus, statusIn, statusToWire } from "../../../src/search/member-status.ts";
+
+const OPEN = { from: 20_000, to: 30_000, left: 500 };
+const DONE = { ...OPEN, left: 0 };
+const GONE = { isConnected: false, isPresent: false };
+const LEASE = { leasedBlocks: [25_000] };
+
+/** Without `status`, a member of an earlier release. */
+function machine(status: Partial<MemberStatus> | null, fields: Partial<Machine> = {}): Machine {
+	return {
+		key: "b".repeat(43),
+		id: null,
+		searchesUnleased: false,
+		trust: "trusted",
+		name: "Bob",
+		status:
+			status === null ? undefined : { activity: "working", role: "worker", from: OPEN.from, to: OPEN.to, ...status },
+		tests: 1,
+		factors: 2,
+		checks: 3,
+		isConnected: true,
+		isPresent: true,
+		leasedBlocks: [],
+		hasReservation: false,
+		idleSeconds: 0,
+		lastContact: 1,
+		...fields,
+	};
+}
+
+it.for([
+	["working", machine({}, LEASE), OPEN],
+	["working", machine(null, { hasReservation: true }), OPEN],
+	["working", machine(null, { searchesUnleased: true }), OPEN],
+	["idle", machine({}), OPEN],
+	["paused", machine({ activity: "paused" }, LEASE), OPEN],
+	["silent", machine({ activity: "paused" }, GONE), OPEN],
+	["leaving", machine({ activity: "leaving" }), OPEN],
+	["left", machine({ activity: "leaving" }, GONE), OPEN],
+	["silent", machine({ activity: "leaving" }, { ...GONE, hasReservation: true }), OPEN],
+	["finished", machine(null), DONE],
+	["finished", machine({ activity: "finished", from: 10_000, to: 20_000 }), OPEN],
+	["finished", machine({ role: "job" }, GONE), DONE],
+	["silent", machine({ role: "job" }, GONE), OPEN],
+	["silent", machine({}, GONE), DONE],
+	["relaying", machine({ role: "relay" }), OPEN],
+	["rejected", machine({}, { ...LEASE, trust: "forked" }), OPEN],
+] as const)("calls a machine %s (case %#)", ([activity, member, range]) => {
+	expect(activityOf(member, range)).toBe(activity);
+});
+
+it("sums up the machines of one name, and keeps those apart that only look alike", () => {
+	const jobs = Array.from({ length: 100 }, (_, index) =>
+		machine({}, { key: `${index}`.padEnd(43, "j"), name: "Lab", ...(index < 90 ? LEASE : GONE) }),
+	);
+	const rows = memberRows(
+		[...jobs, machine({}, { name: "LAB" }), machine({}, { key: "a", name: "", trust: "own" })],
+		OPEN,
+	);
+	expect(rows.map(({ name }) => name)).toEqual(["key a", "Lab (0jjjjjjj)", "LAB (bbbbbbbb)"]);
+	const machines = [
+		{ activity: "working", count: 90 },
+		{ activity: "silent", count: 10 },
+	];
+	expect(rows[1]).toMatchObject({ machines, tests: 100, factors: 200, checks: 300 });
+});
+
+it("sums up the jobs of a cluster", () => {
+	const jobs = [1, 2].map((number) => machine({}, { key: `${number}`, name: `job-${number}` }));
+	expect(memberRows(jobs, OPEN)).toMatchObject([{ name: "job-*", machines: [{ count: 2 }] }]);
+	expect(memberRows(jobs.slice(1), OPEN)).toMatchObject([{ name: "job-2" }]);
+});
+
+it("finds those who have moved on only once this node's range is done, whatever their release", () => {
+	const next = { from: 30_000, to: 40_000 };
+	const members = [
+		machine(next),
+		machine(null, { leasedBlocks: [35_000] }),
+		machine(null, LEASE),
+		machine({}),
+		machine(next, GONE),
+		machine({ ...next, activity: "finished" }),
+	];
+	expect(searchingElsewhere(members, DONE).map(({ range }) => range)).toEqual(["from 30000 to 40000", "near 35000"]);
+	expect(searchingElsewhere(members, OPEN)).toEqual([]);
+});
+
+it("finds those who have stayed behind only while there is work for them", () => {
+	const earlier = { from: 10_000, to: 20_000 };
+	const members = [
+		machine({ ...earlier, activity: "finished" }),
+		machine(null, { idleSeconds: 60 }),
+		machine(null, { idleSeconds: 59 }),
+		machine(null, { idleSeconds: 60, tests: 0 }),
+		machine(earlier),
+	];
+	expect(idleElsewhere(members, OPEN).map((each) => each.machine)).toEqual(members.slice(0, 2));
+	expect(idleElsewhere(members, DONE)).toEqual([]);
+});
+
+it("reads a status as it was written, and no malformed one", () => {
+	const status = { activity: "paused", role: "job", from: 2, to: null } as const;
+	expect(statusIn(statusToWire(status))).toEqual(status);
+	expect(statusIn([3, "S", "dancing", "job", 2, 0])).toBeUndefined();
+	expect(statusIn([3, "S", "paused", "job", "2", 0])).toBeUndefined();
+});
+
+it("expects the end at the pace of the latest results, and before those at that of the running tests", () => {
+	const exponent = 160_000_003;
+	const running = [
+		{ exponent, done: 0.5, seconds: 1_000 },
+		{ exponent, done: 0, seconds: Number.NaN },
+	];
+	const progress = { now: 1_000, left: [{ exponent, count: 100 }], batches: [], workingMachines: 2, running };
+	// Half of a running test is done, so 99.5 tests are left. Two machines take 1,000 s for each.
+	const testsLeft = 99.5;
+	expect(timeLeft(progress)).toEqual({ seconds: expect.closeTo((testsLeft * 1_000) / 2), isFirstGuess: true });
+	expect(timeLeft({ ...progress, left: [{ exponent, count: 2 }] })?.seconds).toBe(1_000);
+	expect(timeLeft({ ...progress, running: [] })).toBeNull();
+	const batches = Array.from({ length: 11 }, (_, index) => ({
+		time: 100 * index,
+		tested: [exponent],
+		factored: [exponent],
+	}));
+	// The batches resolve two exponents every 100 s.
+	expect(timeLeft({ ...progress, batches })).toEqual({
+		seconds: expect.closeTo((testsLeft * 100) / 2),
+		isFirstGuess: false,
+	});
+});
+
+it("takes a lease for a sign of life only if it may be newer than the last connection", () => {
+	const [anna, bob] = ["anna", "bob"].map((key) => ({ key, isConnected: true, lastSign: 1, leaseEnd: 3_600 })) as [
+		Sighting,
+		Sighting,
+	];
+	const gone = { ...bob, isConnected: false };
+	const contacts = new Contacts();
+	const bobAt = (now: number, sighting: Sighting) => contacts.update(now, [anna, sighting]).get("bob");
+	expect(bobAt(1, bob)).toMatchObject({ isPresent: true });
+	expect(bobAt(100, gone)).toMatchObject({ isPresent: false, lastContact: 1 });
+	expect(bobAt(102, gone)).toMatchObject({ isPresent: false, lastContact: 1 });
+	expect(bobAt(1_800, { ...gone, leaseEnd: 5_400 })).toMatchObject({ isPresent: true, lastContact: 1_800 });
+	// After a restart, in a small club and in one with more members than connections.
+	expect(new Contacts().update(100, [anna, gone]).get("bob")?.isPresent).toBe(false);
+	expect(new Contacts().update(100, [anna, gone, { ...gone, key: "cleo" }]).get("bob")?.isPresent).toBe(true);
+});

@@ -1,0 +1,112 @@
+// Each warning of `status` and the page: where it holds, and where it would be false.
+import { expect, it } from "vitest";
+import { EventBus } from "../../../src/daemon/logging/events.ts";
+import { RecentEvents } from "../../../src/daemon/logging/recent-events.ts";
+import { type Observations, warningsOf } from "../../../src/daemon/state/warnings.ts";
+
+const HOUR_MS = 3_600_000;
+
+function observe(usual: Partial<Observations> = {}) {
+	const events = new EventBus(1);
+	const healthy = {
+		recent: new RecentEvents(events),
+		isIsolated: false,
+		addresses: [],
+		join: null,
+		dhtBootstrap: null,
+		isStorageFailing: false,
+		hasGivenUp: false,
+		paused: null,
+		testing: [{}],
+		distantWork: null,
+		ofClub: [],
+		listedTests: [],
+		ofPrograms: [],
+		proofsOverLimit: 0,
+	};
+	const warnings = (changes: Partial<Observations> = {}): string =>
+		warningsOf({ ...healthy, now: performance.now(), ...usual, ...changes }).join("\n");
+	return { write: events.emit, warnings };
+}
+
+it.each([
+	[{ isStorageFailing: true }, /^Results cannot be stored: disk full$/],
+	[{ hasGivenUp: true }, /^The search has stopped.*$/],
+	[{ distantWork: 9_000 }, /^The other nodes are searching a distant range, near 9000.*$/],
+	[{ proofsOverLimit: 2 }, /^When the last proof was stored.*--export.*$/],
+	[{ listedTests: [11] }, /^An imported list has a result for M11.*$/],
+	[{ isIsolated: true }, /^No peer is connected: the DHT is not responding.*$/],
+	[
+		{ isIsolated: true, dhtBootstrap: ["lab1:49737"] },
+		/responding; check that gimps-node dht is running at lab1:49737\./,
+	],
+])("warns of %j only while it lasts", (problem, text) => {
+	const { write, warnings } = observe();
+	write("keeping-failed", { reason: "disk full" });
+	write("table-missed", { join: "club" });
+	expect(warnings(problem)).toMatch(text);
+	expect(warnings()).toBe("");
+});
+
+it("explains isolation by a configured peer first", () => {
+	const { write, warnings } = observe({ isIsolated: true });
+	expect(warnings()).toContain("waiting for one");
+	write("table-missed", { join: "club" });
+	write("table-reached", { join: "club" });
+	expect(warnings({ join: "club" })).toContain('looking for others in the network "club"');
+	const failed = {
+		peer: null,
+		state: "failed",
+		last_seen: null,
+		cause: "timeout",
+		hint: "timed out; check it",
+	} as const;
+	const remembered = { ...failed, address: "old:1", source: "remembered" } as const;
+	const configured = { ...failed, address: "lab1:5001", source: "configured" } as const;
+	expect(warnings({ addresses: [remembered] })).toContain("could not reach the remembered peer old:1 (timed out).");
+	expect(warnings({ addresses: [remembered, configured] })).toContain("could not reach lab1:5001 (timed out).");
+	write("outsider-refused", { host: "lab2", reason: "another network key" });
+	expect(warnings()).toContain("refused lab2 (another network key)");
+	write("own-id-met", { address: "lab3:1", direction: "accepted", hint: "duplicate id" });
+	expect(warnings()).toContain("refused lab3:1 (duplicate id)");
+});
+
+it("forgets a refusal after a peer has connected", () => {
+	const { write, warnings } = observe({ isIsolated: true });
+	write("outsider-refused", { host: "lab2", reason: "another network key" });
+	write("link-opened", { peer: 2, address: "lab2:1", direction: "accepted" });
+	expect(warnings()).toContain("waiting for one");
+});
+
+it("warns if --host keeps other machines out", () => {
+	const { write, warnings } = observe();
+	write("not-reachable", { hint: "pass --host 0.0.0.0" });
+	expect(warnings()).toBe("Other machines cannot connect: pass --host 0.0.0.0.");
+});
+
+it("shows failures for an hour, and takes no other report of the engine for one", () => {
+	const { write, warnings } = observe();
+	write("engine", { engine: "M11: continues from its save" });
+	expect(warnings()).toBe("");
+	write("search-failed", { err: new Error("out of memory") });
+	write("engine", { engine: "M11: cannot save: disk full", kind: "save-failed" });
+	write("proof-failed", { reason: "no room" });
+	expect(warnings()).toMatch(/^A test failed.*out of memory\nA save failed.*disk full\nA proof.*no room$/);
+	expect(warnings({ now: 2 * HOUR_MS })).toBe("");
+});
+
+it("takes neither a pause nor an outside program for a stalled test", () => {
+	const { write, warnings } = observe();
+	const progress = { above: 2, exponent: 11, tests_running: 1, tests_done: 0, squarings: 0 };
+	write("searching", { ...progress, seconds_idle: 3_600 });
+	expect(warnings()).toContain("Nothing has been computed");
+	expect([{ paused: "until 22:00" }, { testing: [] }, { testing: [{ program: "PRPLL" }] }].map(warnings)).toEqual([
+		"",
+		"",
+		"",
+	]);
+	write("resumed", {});
+	expect(warnings()).toBe("");
+	write("searching", progress);
+	expect(warnings({ now: HOUR_MS })).toBe("");
+});
