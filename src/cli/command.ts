@@ -2,14 +2,7 @@
 // common arguments and error texts. yargs only splits the command line into strings; options/reading.ts parses
 // them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
-import {
-	type Config,
-	environmentName,
-	type Options,
-	parseOption,
-	readConfig,
-	UsageError,
-} from "../options/reading.ts";
+import { type Config, environmentName, type Options, parseOption, readConfig, UsageError } from "../options/reading.ts";
 import { path } from "../options/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { shellWord } from "../common/shell-word.ts";

@@ -6,13 +6,7 @@ import { sanitize } from "../common/printable-name.ts";
 import { DATA_DIR_OPTION } from "../options/host-folder.ts";
 import { integer } from "../options/values.ts";
 import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
-import {
-	describeWhereabouts,
-	findOccupants,
-	isRunning,
-	type Occupant,
-	type Place,
-} from "../control/occupants.ts";
+import { describeWhereabouts, findOccupants, isRunning, type Occupant, type Place } from "../control/occupants.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";

@@ -34,7 +34,7 @@ test.each([
 	["LICENSES.txt", "@noble/hashes"],
 ])("%s has the copyright notice of %s", async (file, name) => {
 	const [notice] = /Copyright.*/.exec(
-		readFileSync(new URL(`../../../node_modules/${name}/LICENSE`, import.meta.url), "utf8"),
+		readFileSync(new URL(`../../node_modules/${name}/LICENSE`, import.meta.url), "utf8"),
 	)!;
 	expect(Buffer.from((await readPageFile(file, false))!.body as Uint8Array).toString()).toContain(notice);
 });

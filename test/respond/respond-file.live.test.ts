@@ -67,9 +67,7 @@ it("a function in Python can use the names of the original Python exercise, and 
 	const respond = guarded(await readRespond(file), file, (problem) => problems.push(problem));
 	expect(respond(state, prime)).toEqual([]);
 	expect(problems).toEqual([{ at: `${file}:3`, reason: "KeyError: 13" }]);
-	const solution = await readRespond(
-		fileURLToPath(new URL("../teaching/judge/solutions/respond.py", import.meta.url)),
-	);
+	const solution = await readRespond(fileURLToPath(new URL("../teaching/judge/solutions/respond.py", import.meta.url)));
 	const copy = { ...prime, msg_forwarder: 5_001, ttl: 1 };
 	expect(solution({ ...state, peers: [5_002, 5_004] }, prime)).toEqual([
 		{ do: "hear", peer: 5_002 },

@@ -2,7 +2,7 @@
 // in order.
 import { expect, test } from "vitest";
 import { MessageLog } from "../../src/status/message-log.ts";
-import { mersenneDigits } from "../../src/daemon/state/create-view.ts";
+import { mersenneDigits } from "../../src/common/known-primes.ts";
 
 const entry = (timestamp: number) => ({ error: "not-json", timestamp, received: true }) as const;
 

@@ -3,14 +3,7 @@
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../options/options.ts";
-import {
-	type Config,
-	flagOption,
-	gatherOptions,
-	optionGroup,
-	readConfig,
-	readSecrets,
-} from "../../options/reading.ts";
+import { type Config, flagOption, gatherOptions, optionGroup, readConfig, readSecrets } from "../../options/reading.ts";
 import { integer } from "../../options/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";

@@ -1,13 +1,7 @@
 // The tables of the view "Search" that show who works on what: the tests of the nodes that report to this dashboard,
 // and the exponents that other machines have reserved, even if they are switched off.
 import { otherReservations } from "../../status/describe/other-nodes.ts";
-import {
-	describeStage,
-	formatShare,
-	hasEstimate,
-	longTests,
-	stageVerb,
-} from "../../status/describe/running-tests.ts";
+import { describeStage, formatShare, hasEstimate, longTests, stageVerb } from "../../status/describe/running-tests.ts";
 import type { ShownState, ShownTest } from "../../status/reading.ts";
 import {
 	formatCompact,
