@@ -43,7 +43,7 @@ class Pinger {
 			isQuiet: false,
 			onRelaying: null,
 			onFound: (addresses: readonly string[], isBack: boolean) => {
-				this.#book.addDhtNodes(performance.now(), addresses, isBack);
+				this.#book.dht.onFound(performance.now(), addresses, isBack);
 				this.#dial();
 			},
 			onDhtReachable: () => {},
@@ -55,7 +55,7 @@ class Pinger {
 				opened: ({ link, swarmKey }) => {
 					this.transport.trust(link);
 					const address = addressOfKey(swarmKey!);
-					const replaced = this.#book.onDhtLinkOpened(performance.now(), address);
+					const replaced = this.#book.dht.onLinked(performance.now(), address);
 					for (const [other, at] of this.links) {
 						if (at === replaced) this.transport.hangUp(other, "exchanged for another");
 					}

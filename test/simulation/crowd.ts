@@ -136,7 +136,7 @@ export class Crowd {
 		member.searches++;
 		member.searchAt =
 			now + pauseAfterSearch(true, member.links.size < DHT_LINKS.min ? member.searches : null, this.random.next);
-		member.book.addDhtNodes(now, found, member.links.size === 0);
+		member.book.dht.onFound(now, found, member.links.size === 0);
 	}
 
 	#dial(member: Member, address: string): void {
@@ -168,7 +168,7 @@ export class Crowd {
 		dialler.links.add(other);
 		other.links.add(dialler);
 		for (const [one, remote] of [[dialler, other] as const, [other, dialler] as const]) {
-			const dropped = one.book.onDhtLinkOpened(now, remote.address);
+			const dropped = one.book.dht.onLinked(now, remote.address);
 			if (dropped !== null) this.#unlink(one, this.#byAddress.get(dropped));
 		}
 	}

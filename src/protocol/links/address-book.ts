@@ -199,9 +199,7 @@ export class AddressBook {
 		if (address !== null) {
 			this.#addOtherHosts(now, link);
 			this.#onReached(now, address);
-			return link.path === "tcp"
-				? this.tcp.onAnswered(address, id)
-				: this.onDhtLinkOpened(now, address, link.udpAddress);
+			return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.dht.onLinked(now, address, link.udpAddress);
 		}
 		// The peer dialled this node over TCP. Guess the peer's listening address, so that this node can reconnect if the
 		// peer restarts and has forgotten it.
@@ -286,14 +284,6 @@ export class AddressBook {
 			const wasSeen = (isTcp ? entry.contact : entry.lastLink) !== "none";
 			return { address, id, source, state, lastSeenAt: wasSeen ? history.lastSeenAt : null, failure };
 		});
-	}
-
-	addDhtNodes(now: number, addresses: readonly string[], wasOffline: boolean): void {
-		this.dht.onFound(now, addresses, wasOffline);
-	}
-
-	onDhtLinkOpened(now: number, address: string, udpAddress: string | null = null): string | null {
-		return this.dht.onLinked(now, address, udpAddress);
 	}
 
 	/** The peers to remember across a restart. */

@@ -303,8 +303,8 @@ describe("the address book", () => {
 					} else if (kind === "full") book.onLost(now, address, { cause: "full", hint: "" });
 					else if (kind === "answered") book.tcp.onAnswered(address, port);
 					else if (kind === "lost") book.onLost(now, elapsedMs % 2 === 0 ? address : dhtAddress(port));
-					else if (kind === "found") book.addDhtNodes(now, [dhtAddress(port)], elapsedMs % 2 === 0);
-					else if (kind === "linked") book.onDhtLinkOpened(now, dhtAddress(port));
+					else if (kind === "found") book.dht.onFound(now, [dhtAddress(port)], elapsedMs % 2 === 0);
+					else if (kind === "linked") book.dht.onLinked(now, dhtAddress(port));
 					else {
 						book.takeDueAddresses(now, (id) => id !== null && id % 2 === 0);
 						expect(book.nextDueAt).toBeGreaterThan(now);
@@ -332,7 +332,7 @@ function linkUntil(book: AddressBook, end: number): { readonly links: Set<string
 	const [links, closedAt] = [new Set<string>(), [] as number[]];
 	for (let now = 0; now < end; now = book.nextDueAt) {
 		for (const address of book.takeDueAddresses(now, noneLinked)) {
-			const replacedAddress = book.onDhtLinkOpened(now, address);
+			const replacedAddress = book.dht.onLinked(now, address);
 			links.add(address);
 			if (replacedAddress === null) continue;
 			book.onLost(now, replacedAddress);
@@ -349,17 +349,17 @@ describe("the DHT address book", () => {
 		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
 		}
-		book.addDhtNodes(0, dhtAddresses(30), true);
+		book.dht.onFound(0, dhtAddresses(30), true);
 		const first = book.takeDueAddresses(0, noneLinked);
 		expect(first).toHaveLength(2 + MAX_PARALLEL_DHT_DIALS);
 		expect(book.takeDueAddresses(10_000, noneLinked)).toEqual([]);
-		for (const address of first.slice(2)) book.onDhtLinkOpened(10_000, address);
+		for (const address of first.slice(2)) book.dht.onLinked(10_000, address);
 		expect(linkUntil(book, MINUTE_MS).links.size).toBe(DHT_LINKS.min - MAX_PARALLEL_DHT_DIALS);
 	});
 
 	it("rotates one link about every ten minutes", () => {
 		const book = new AddressBook({}, { random: new SeededRandom(7).next });
-		book.addDhtNodes(0, dhtAddresses(100), true);
+		book.dht.onFound(0, dhtAddresses(100), true);
 		const { links, closedAt } = linkUntil(book, 100 * DHT_ROTATION_INTERVAL_MS);
 		expect(links.size).toBe(DHT_LINKS.min);
 		expect(closedAt.length).toBeGreaterThan(90);
@@ -369,11 +369,11 @@ describe("the DHT address book", () => {
 	it("never replaces a dialled link with an inbound one", () => {
 		const book = createBook();
 		const chosen = dhtAddresses(DHT_LINKS.min);
-		book.addDhtNodes(0, chosen, true);
+		book.dht.onFound(0, chosen, true);
 		expect(linkUntil(book, MINUTE_MS).links.size).toBe(DHT_LINKS.min);
 		const replaced: string[] = [];
 		for (let node = DHT_LINKS.min; node < 1_000; node++) {
-			const replacedAddress = book.onDhtLinkOpened(MINUTE_MS, dhtAddress(node));
+			const replacedAddress = book.dht.onLinked(MINUTE_MS, dhtAddress(node));
 			if (replacedAddress === null) continue;
 			book.onLost(MINUTE_MS, replacedAddress);
 			replaced.push(replacedAddress);
@@ -385,7 +385,7 @@ describe("the DHT address book", () => {
 	it("backs off until the network returns", () => {
 		const book = new AddressBook({}, { random: new SeededRandom(7).next });
 		const unreachable = dhtAddresses(20);
-		book.addDhtNodes(0, unreachable, true);
+		book.dht.onFound(0, unreachable, true);
 		let now = 0;
 		const dialsUntil = (end: number): number => {
 			let dials = 0;
@@ -402,14 +402,14 @@ describe("the DHT address book", () => {
 		const last = dialsUntil(61 * MINUTE_MS);
 		expect(first).toBeGreaterThanOrEqual(unreachable.length);
 		expect(last).toBeLessThan(first / 4);
-		book.addDhtNodes(now, [], true);
+		book.dht.onFound(now, [], true);
 		expect(book.nextDueAt).toBe(now);
 	});
 
 	it("retries quickly after a first failure", () => {
 		const book = createBook(0.5);
 		const nodes = dhtAddresses(DHT_LINKS.min + 1);
-		book.addDhtNodes(0, nodes, true);
+		book.dht.onFound(0, nodes, true);
 		const { links } = linkUntil(book, MINUTE_MS);
 		const unused = nodes.find((address) => !links.has(address))!;
 		const lostAt = 300 * MINUTE_MS;
@@ -428,9 +428,9 @@ describe("the DHT address book", () => {
 	it("redials an inbound peer only after a lookup", () => {
 		const book = createBook();
 		const [found, hidden] = dhtAddresses(2) as [string, string];
-		book.onDhtLinkOpened(0, found);
-		book.onDhtLinkOpened(0, hidden);
-		book.addDhtNodes(0, [found], false);
+		book.dht.onLinked(0, found);
+		book.dht.onLinked(0, hidden);
+		book.dht.onFound(0, [found], false);
 		for (const address of [found, hidden]) book.onLost(MINUTE_MS, address);
 		expect(book.takeDueAddresses(2 * MINUTE_MS, noneLinked)).toEqual([found]);
 	});
@@ -438,7 +438,7 @@ describe("the DHT address book", () => {
 	it("restores peers only for the same network", () => {
 		const joining = (join: string | null) => new AddressBook({ join }, { random: () => 0.5 });
 		const book = joining("club");
-		book.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
+		book.dht.onLinked(0, dhtAddress(1), "10.0.0.2:49741");
 		const stored = book.addressesToStore(0);
 		expect(stored).toMatchObject([{ address: dhtAddress(1), dht: { udpAddress: "10.0.0.2:49741" } }]);
 		const dialled = ["club", "other", null].map((join) => {
@@ -451,7 +451,7 @@ describe("the DHT address book", () => {
 
 	it("keeps stored peers that it does not dial", () => {
 		const earlier = new AddressBook({ join: "club" }, { random: () => 0.5 });
-		earlier.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
+		earlier.dht.onLinked(0, dhtAddress(1), "10.0.0.2:49741");
 		const stored = [{ address: "10.0.0.3:5001", id: 7 }, ...earlier.addressesToStore(0)];
 		const book = new AddressBook({ links: 0 }, { random: () => 0.5 });
 		book.restore(0, stored);
@@ -465,8 +465,8 @@ describe("the DHT address book", () => {
 	] as const)("probes a peer lost at %s %i times", ([udpAddress, tries]) => {
 		const book = createBook();
 		const [lost, ...others] = dhtAddresses(DHT_LINKS.min + 1) as [string, ...string[]];
-		book.addDhtNodes(0, [lost], false);
-		for (const address of [lost, ...others]) book.onDhtLinkOpened(0, address, udpAddress);
+		book.dht.onFound(0, [lost], false);
+		for (const address of [lost, ...others]) book.dht.onLinked(0, address, udpAddress);
 		book.onLost(MINUTE_MS, lost);
 		expect(book.takeDueAddresses(2 * MINUTE_MS, noneLinked)).toHaveLength(tries);
 		expect(book.isExtraDial(lost)).toBe(tries > 0);
@@ -474,7 +474,7 @@ describe("the DHT address book", () => {
 
 	it("keeps the most recently found nodes", () => {
 		const book = createBook();
-		for (let node = 0; node < 1_000; node++) book.addDhtNodes(0, [dhtAddress(node)], false);
+		for (let node = 0; node < 1_000; node++) book.dht.onFound(0, [dhtAddress(node)], false);
 		expect(book.dht.entries.size).toBe(MAX_DHT_CANDIDATES);
 		expect(
 			book.takeDueAddresses(0, noneLinked).every((address) => address >= dhtAddress(1_000 - MAX_DHT_CANDIDATES)),
