@@ -23,7 +23,6 @@ export const KEYS_PER_CHECK = 32;
  * leave room for new keys.
  */
 const MAX_TRUSTED_FRACTION = 3 / 4;
-export const MAX_TRUSTED_KEYS = MAX_TRUSTED_FRACTION * MAX_JOURNALS;
 /**
  * When a new residue matches those of earlier keys, the agreement is recorded with at most this many trusted keys and
  * as many untrusted ones. Otherwise the number of recorded pairs would grow quadratically.
