@@ -8,7 +8,7 @@ import { CommandError } from "../platform/shutdown.ts";
 import { shellWord } from "../common/shell-word.ts";
 
 export interface Command {
-	readonly addTo: (yargs: Argv) => Argv;
+	readonly addTo: (yargs: Argv, timerScale?: number) => Argv;
 	readonly options: Options;
 	/** What the command does, for the list in the help. */
 	readonly summary: string;
@@ -37,8 +37,6 @@ export function defineCommand<Table extends Options, Args = object>(
 	definition: Definition<Table, Args>,
 ): Command {
 	const { builder = (yargs) => yargs as Argv<Args>, handler, examples = [], ...help } = definition;
-	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
-		handler(readConfig(options, argv, process.env), argv);
 	const [usage = ""] = [help.command].flat();
 	const [name = ""] = usage.split(" ");
 	const build = (yargs: Argv): Argv<Args> =>
@@ -48,7 +46,11 @@ export function defineCommand<Table extends Options, Args = object>(
 			.middleware(() => void yargs.wrap(null))
 			.example(examples.slice(0, EXAMPLES_IN_HELP))
 			.epilogue(`For details, see docs/reference/commands.md#${name}`);
-	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });
+	const addTo = (yargs: Argv, timerScale = 1): Argv => {
+		const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
+			handler({ ...readConfig(options, argv, process.env), timerScale }, argv);
+		return yargs.command({ ...help, builder: build, handler: run });
+	};
 	return { addTo, options, summary: help.describe || "", examples };
 }
 

@@ -4,7 +4,6 @@
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { setTimerScale } from "../common/timer-scale.ts";
 import { IN_CLUSTER_VARIABLE, NODE_OPTIONS } from "../options/options.ts";
 import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../options/reading.ts";
 import { flag } from "../options/values.ts";
@@ -36,7 +35,8 @@ const USER_ERRORS = [
 installProcessHandlers();
 if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();
 await bypassProxyForLocalhost();
-setTimerScale(Number(process.env["GIMPS_TEST_TIMER_SCALE"]));
+const testScale = Number(process.env["GIMPS_TEST_TIMER_SCALE"]);
+const timerScale = testScale > 0 && testScale < 1 ? testScale : 1;
 
 // 1. Find the command, and load its module.
 const args = process.argv.slice(2).map(decodeArgument);
@@ -65,7 +65,10 @@ if (commandArg.length === 0 && args.length > 1 && args.some(isHelpOption)) comma
 
 // 2. Configure the parser.
 const parser = commands
-	.reduce((all, { addTo }) => addTo(all), yargs([...commandArg, ...args.map(normalizeArgument), ...foreignArgs]))
+	.reduce(
+		(all, { addTo }) => addTo(all, timerScale),
+		yargs([...commandArg, ...args.map(normalizeArgument), ...foreignArgs]),
+	)
 	.scriptName("gimps-node")
 	.usage("$0: a peer-to-peer search for Mersenne primes")
 	.command(

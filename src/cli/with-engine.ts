@@ -6,12 +6,13 @@ import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
+import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { StorageError } from "../storage/types.ts";
 
 const SLOW_SAVE_MESSAGE =
 	"saving, which can take minutes on a busy machine; press Ctrl-C again to exit without waiting";
 
-export interface TaskOptions extends Omit<EngineOptions, "workers"> {
+export interface TaskOptions extends Omit<EngineOptions, "workers">, Pick<LeaseOptions, "timing"> {
 	readonly workers?: number;
 	readonly dataDir: string;
 	/** The option that chooses the folder, for the error message if it is locked. Default: --data-dir. */
@@ -46,7 +47,7 @@ export async function withEngine<T>(
 }
 
 async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) => void): Promise<FolderLock> {
-	const { dataDir, folderOption = "--data-dir", protects, onLog } = options;
+	const { dataDir, folderOption = "--data-dir", protects, timing, onLog } = options;
 	const onWait = (holder: string, seconds: number): void =>
 		onLog?.(`${holder} has locked ${dataDir}, but is unresponsive: taking over the folder in ${seconds} s`);
 	const onAway = (seconds: number): void =>
@@ -54,7 +55,7 @@ async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) =
 	const onBusy = (reason: string): void => onLog?.(`${reason}: this requeued job will wait until it is free`);
 	const onBack = (): void => onLog?.(`${dataDir} is available again`);
 	try {
-		return await lockFolder(dataDir, { protects, onWait, onBusy, onAway, onBack, onLost });
+		return await lockFolder(dataDir, { protects, timing, onWait, onBusy, onAway, onBack, onLost });
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		throw new CommandError(`${error.message}: stop that process first, or choose another folder with ${folderOption}`);

@@ -1,6 +1,7 @@
 // Lazily loads the code for --join and --respond, so that nodes without those options start faster.
 import type { DhtPackage } from "hyperdht";
 import { parseAddress } from "../common/address.ts";
+import { scaleTiming } from "../common/scale-timing.ts";
 import { type NodeConfig, PUBLIC_NETWORK } from "../options/options.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import type { TransportOptions } from "../net/transport.ts";
@@ -57,6 +58,11 @@ function swarmOptions(
 		onDuplicateKey,
 		onNobodyFound: () => emit("nobody-found", { join: name, hint }),
 	};
+}
+
+export async function loadRespondFile(file: string, { timerScale }: NodeConfig): Promise<Respond> {
+	const { readRespond, RESPOND_TIMING } = await import("../respond/respond-file.ts");
+	return readRespond(file, scaleTiming(RESPOND_TIMING, timerScale));
 }
 
 /** Keeps errors in the user's --respond function from ending the node, and reloads its file when that changes. */

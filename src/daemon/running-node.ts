@@ -1,6 +1,7 @@
 // Keeps one node running, for `gimps-node run` and for the library. It starts the daemon (daemon.ts), and restarts it
 // if the node needs a new signing key or its disk was remounted. It stops the node on request, when the search range is
 // finished, or when the data folder becomes inaccessible.
+import { scaleTiming } from "../common/scale-timing.ts";
 import type { NodeConfig } from "../options/options.ts";
 import type { NodeState } from "../status/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
@@ -9,7 +10,8 @@ import type { Daemon } from "./daemon-handle.ts";
 import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "./compute/prime-alert.ts";
 import { RecentEvents } from "./logging/recent-events.ts";
-import type { LeaseOptions } from "../storage/folder-lease.ts";
+import { LEASE_TIMING, type LeaseOptions } from "../storage/folder-lease.ts";
+import { loadRespondFile } from "./optional-parts.ts";
 import { startInOwnFolder } from "./shared-home.ts";
 
 /**
@@ -42,11 +44,7 @@ export function runNode(
 ): RunningNode {
 	let config = given;
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
-	const file = config.respond;
-	const respond =
-		file === null
-			? dependencies.respond
-			: import("../respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
+	const respond = config.respond === null ? dependencies.respond : loadRespondFile(config.respond, config);
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);
@@ -55,6 +53,7 @@ export function runNode(
 	let loss: Error | undefined;
 	let remount = Promise.withResolvers<void>();
 	const lease: LeaseOptions = {
+		timing: scaleTiming(LEASE_TIMING, config.timerScale),
 		signal: stopping.signal,
 		onWait: (holder, seconds) => emit("folder-locked", { holder, seconds_to_go: seconds }),
 		onBusy: (reason) => emit("ledger", { ledger: `${reason}: this requeued job will wait until it is free` }),

@@ -54,6 +54,8 @@ export type Config<Table extends Options> = {
 } & {
 	/** The names of the options that the user has set in any way, as opposed to defaults. */
 	readonly given: ReadonlySet<string>;
+	/** The factor by which a test shortens long timers (GIMPS_TEST_TIMER_SCALE, read in cli/main.ts). Default: 1. */
+	readonly timerScale?: number | undefined;
 };
 
 /** Returns the environment variable of an option: GIMPS_NODE_PING_EVERY for ping-every. */

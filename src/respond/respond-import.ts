@@ -6,8 +6,6 @@ import module, { type ResolveHookSync } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { types } from "node:util";
 import { Worker } from "node:worker_threads";
-import { scaled } from "../common/timer-scale.ts";
-import { LOAD_TIMEOUT_MS } from "./python/python-respond.ts";
 import { requireCache, type SourceFiles } from "./respond-sources.ts";
 import { startWorkClock } from "./work-clock.ts";
 
@@ -33,7 +31,11 @@ let loadCount = 0;
 /**
  * Imports the current version of a file, and adds every loaded file to `sources`. Errors in the user's code propagate.
  */
-export async function importAfresh(path: string, sources: SourceFiles): Promise<Readonly<Record<string, unknown>>> {
+export async function importAfresh(
+	path: string,
+	sources: SourceFiles,
+	loadMs: number,
+): Promise<Record<string, unknown>> {
 	// Refuse to reload if one of the user's ES modules was loaded with require(), because Node cannot reload such a
 	// module or its imports.
 	const stuck = sources.paths.find((file) => types.isModuleNamespaceObject(requireCache[file]?.exports));
@@ -43,10 +45,10 @@ export async function importAfresh(path: string, sources: SourceFiles): Promise<
 	const query = `?load=${++loadCount}`;
 	const url = pathToFileURL(path).href + query;
 	const tried = readFileSync(path);
-	if (!(await importEnds(url))) {
+	if (!(await importEnds(url, loadMs))) {
 		throw new Error("the code outside its functions did not finish running, so the file was not loaded");
 	}
-	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources);
+	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources, loadMs);
 	const hooks = module.registerHooks({ resolve: resolveAfresh(query, sources) });
 	return import(url).finally(() => hooks.deregister());
 }
@@ -83,7 +85,7 @@ function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
  * Whether importing `url` finishes in time. An import cannot be interrupted, so it is tried in a worker thread that can
  * be terminated.
  */
-function importEnds(url: string): Promise<boolean> {
+function importEnds(url: string, loadMs: number): Promise<boolean> {
 	// `stdout: true` and `stderr: true` keep the thread's output off the terminal.
 	const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(TRIAL_IMPORT)}`), {
 		workerData: { url, aliases: ALIASES, argv: process.argv },
@@ -91,7 +93,7 @@ function importEnds(url: string): Promise<boolean> {
 		stderr: true,
 	});
 	const elapsedMs = startWorkClock(() => process.cpuUsage());
-	let remainingMs = scaled(LOAD_TIMEOUT_MS);
+	let remainingMs = loadMs;
 	const timer = setInterval(() => {
 		remainingMs -= elapsedMs();
 		if (remainingMs <= 0) void thread.terminate();

@@ -1,5 +1,5 @@
 // Loads the file of --respond, in TypeScript, JavaScript or Python. Loading is aborted if the file's top-level code
-// exceeds LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
+// exceeds its time limit. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -39,10 +39,10 @@ let context: Context | undefined;
  * Loads the user's functions from an absolute path, and adds imported files to `sources`. Errors in the user's code
  * propagate.
  */
-export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
+export async function loadRespond(path: string, sources: SourceFiles, loadMs: number): Promise<LoadedRespond> {
 	if (!isPython(path) && isAssignmentNode()) return loadLikeChecker(path, sources);
 	if (!isPython(path)) {
-		const exported = await importAfresh(path, sources);
+		const exported = await importAfresh(path, sources, loadMs);
 		const main = exported["default"];
 		// With `module.exports = { respond }`, the default export is an object, so treat its properties as named exports.
 		return functionsOf(typeof main === "object" ? { ...exported, default: undefined, ...main } : exported);
@@ -52,7 +52,7 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 		path: interpreter.mounts.pathInPython(dirname(path)),
 		onImport: (module: string) => sources.add(join(dirname(path), module)),
 	};
-	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder);
+	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder, loadMs);
 	return terminateAfter(MAX_SLOWDOWN * LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
 }
 

@@ -56,7 +56,7 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 	else makeFolder(folder);
 	for (let isFirstTry = true; ; isFirstTry = false) {
 		try {
-			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, signal);
+			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, options);
 			return await lockOnce(folder, options);
 		} catch (error) {
 			// If the folder is in use, a requeued Slurm job waits instead of failing. Its previous run may still be exiting,
@@ -74,9 +74,9 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
  * Deletes the lock file if the host that holds it has hung, since a file server may keep the lock until that host
  * reboots. The lease file (folder-lease.ts) still ensures that only one host gets the folder.
  */
-async function removeLockOfHungHost(folder: string, signal: AbortSignal | undefined): Promise<void> {
-	const isHung = isLocked(folder) === true && (await isSilent(folder, signal));
-	signal?.throwIfAborted();
+async function removeLockOfHungHost(folder: string, options: LeaseOptions): Promise<void> {
+	const isHung = isLocked(folder) === true && (await isSilent(folder, options));
+	options.signal?.throwIfAborted();
 	if (isHung) attempt(() => rmSync(join(folder, "lock.sqlite")), undefined);
 }
 

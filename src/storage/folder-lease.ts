@@ -3,7 +3,7 @@
 //
 // - The holder creates the file lock.lease, and rewrites it every few seconds.
 // - Another host that wants the folder watches the file. If it changes, that host is refused. If it stays the same for
-//   LEASE_MS, that host replaces it. Each host measures time only on its own monotonic clock, so the clocks need not
+//   leaseMs, that host replaces it. Each host measures time only on its own monotonic clock, so the clocks need not
 //   agree.
 // - The old holder may only have been suspended. It reads the file before each write (platform/write-fence.ts), and so
 //   finds out in time.
@@ -15,7 +15,6 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
-import { scaled } from "../common/timer-scale.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
@@ -31,15 +30,19 @@ import {
 import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
-/**
- * After this long without a heartbeat (two missed ones), the process that holds a folder's lease has probably ended.
- */
-const SILENCE_MS = 2.5 * HEARTBEAT_MS;
-/**
- * A process loses the folder's lease after this long without a heartbeat. That is long enough for a busy host, but
- * shorter than a scheduler takes to requeue a job.
- */
-const LEASE_MS = 30_000;
+/** The default durations. All processes that share a folder must use the same ones. */
+export const LEASE_TIMING = {
+	heartbeatMs: HEARTBEAT_MS,
+	/** After this long without a heartbeat (two missed ones), the process that holds the lease has probably ended. */
+	silenceMs: 2.5 * HEARTBEAT_MS,
+	/**
+	 * A process loses the lease after this long without a heartbeat. That is long enough for a busy host, but shorter
+	 * than a scheduler takes to requeue a job.
+	 */
+	leaseMs: 30_000,
+	/** The holder gives up after this long if the disk is reachable, but the folder or its lease file was deleted. */
+	deletionMs: 20_000,
+};
 /**
  * How long a host waits after replacing the lease file before it checks that the file is still its own. If several
  * hosts replaced it concurrently, only the last one wins (Fischer's algorithm). The wait also lets the previous holder
@@ -51,11 +54,6 @@ const SETTLE_MS = 2_000;
  * restart.
  */
 const OUTAGE_MS = 600_000;
-/**
- * How long to wait before giving up the lease if the disk is reachable, but the folder or its lease file has been
- * deleted.
- */
-const DELETION_MS = 20_000;
 const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
 const WATCH_INTERVAL_MS = 250;
 /**
@@ -84,6 +82,7 @@ export interface Holder extends Place {
 }
 
 export interface LeaseOptions {
+	readonly timing?: Readonly<typeof LEASE_TIMING> | undefined;
 	/** The folder in which writes stop if the lease is lost. Default: the leased folder. */
 	readonly protects?: string | undefined;
 	/** Set if this process has used the folder before. It then waits for a missing folder instead of creating it. */
@@ -119,6 +118,7 @@ const leaseFileIn = (folder: string): string => join(resolve(folder), "lock.leas
  * process on another host uses the folder, or with the system's error.
  */
 export async function takeLease(folder: string, options: LeaseOptions): Promise<Lease> {
+	const { silenceMs, leaseMs } = options.timing ?? LEASE_TIMING;
 	const file = leaseFileIn(folder);
 	removeFence(file);
 	const self: Holder = { ...placeOf(folder), pid: process.pid, token: randomUUID(), beats: 0, time: Date.now() };
@@ -131,9 +131,9 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 			rmSync(file, { force: true });
 			continue;
 		}
-		let latest = await watchLease(folder, text, scaled(SILENCE_MS), options.signal);
+		let latest = await watchLease(folder, text, silenceMs, options.signal);
 		if (latest === text) {
-			const remainingMs = scaled(LEASE_MS - SILENCE_MS);
+			const remainingMs = leaseMs - silenceMs;
 			options.onWait?.(describe(holder), Math.round((remainingMs + SETTLE_MS) / 1_000));
 			latest = await watchLease(folder, text, remainingMs, options.signal);
 		}
@@ -182,10 +182,10 @@ export function remoteHolder(folder: string): Holder | undefined {
 /**
  * Watches the folder's lease. Resolves with false at the next heartbeat, or with true if the holder has probably ended.
  */
-export async function isSilent(folder: string, signal?: AbortSignal): Promise<boolean> {
+export async function isSilent(folder: string, { signal, timing = LEASE_TIMING }: LeaseOptions = {}): Promise<boolean> {
 	const text = attempt(() => readLease(folder), undefined);
 	if (text === undefined) return false;
-	return (await watchLease(folder, text, scaled(SILENCE_MS), signal).catch(() => undefined)) === text;
+	return (await watchLease(folder, text, timing.silenceMs, signal).catch(() => undefined)) === text;
 }
 
 /**
@@ -231,7 +231,8 @@ async function watchLease(folder: string, text: string, forMs: number, signal?: 
  * Starts the lease's heartbeat, and installs a guard (write fence) that blocks writes to the folder if the lease is
  * lost. Returns a function that releases the lease.
  */
-function hold(folder: string, self: Holder, { protects = folder, onAway, onBack, onLost }: LeaseOptions): () => void {
+function hold(folder: string, self: Holder, options: LeaseOptions): () => void {
+	const { protects = folder, timing = LEASE_TIMING, onAway, onBack, onLost } = options;
 	const fence: Fence = { folder: resolve(protects), leaseFile: leaseFileIn(folder), token: self.token };
 	const opened = openFolder(folder);
 	let { device } = self;
@@ -245,7 +246,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 		clearInterval(timer);
 		onLost?.(new StorageError("lost", `the data folder ${folder} ${cause}`));
 	};
-	const patienceMs = (): number => (opened.showsDeletion() ? scaled(DELETION_MS) : OUTAGE_MS);
+	const patienceMs = (): number => (opened.showsDeletion() ? timing.deletionMs : OUTAGE_MS);
 	const look = (): Tenure => {
 		const before = tenure;
 		if (before !== "taken") tenure = readTenure(fence);
@@ -272,11 +273,11 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 			// Ignore a failed heartbeat. If it keeps failing, another host may take the folder over, which the check before
 			// each write detects.
 			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
-		} else if (tenure === "out-of-reach" && missedBeats++ * scaled(HEARTBEAT_MS) >= patienceMs()) {
+		} else if (tenure === "out-of-reach" && missedBeats++ * timing.heartbeatMs >= patienceMs()) {
 			lose(opened.showsDeletion() ? "or its lock.lease was deleted" : STAYED_AWAY);
 		}
 	};
-	const timer = setInterval(beat, scaled(HEARTBEAT_MS)).unref();
+	const timer = setInterval(beat, timing.heartbeatMs).unref();
 	addFence(fence, look);
 	return () => {
 		clearInterval(timer);

@@ -1,16 +1,10 @@
-// Shortens the long timers of a real process (src/common/timer-scale.ts).
-import { onTestFinished } from "vitest";
-import { setTimerScale } from "../../src/common/timer-scale.ts";
+// Shortens the long timers of a real process (GIMPS_TEST_TIMER_SCALE in src/cli/main.ts).
 import { isFullSweep } from "./long.ts";
+
+export const TIMER_SCALE = isFullSweep ? 1 : 0.25;
 
 /**
  * The environment of a process whose long timers take a quarter of their time. The full sweeps keep real time. A host
  * with fast timers would take over the folder of one with a real-time heartbeat, so don't mix them.
  */
-export const FAST_TIMERS: Readonly<Record<string, string>> = isFullSweep ? {} : { GIMPS_TEST_TIMER_SCALE: "0.25" };
-
-/** Shortens the timers of this process likewise, until the current test ends. */
-export function useFastTimers(): void {
-	setTimerScale(Number(FAST_TIMERS["GIMPS_TEST_TIMER_SCALE"]));
-	onTestFinished(() => setTimerScale(1));
-}
+export const FAST_TIMERS: Readonly<Record<string, string>> = { GIMPS_TEST_TIMER_SCALE: String(TIMER_SCALE) };

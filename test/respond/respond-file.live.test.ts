@@ -4,9 +4,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, expect, it } from "vitest";
-import { guarded, readRespond, RespondFileError, withReloading } from "../../src/respond/respond-file.ts";
+import {
+	guarded,
+	readRespond,
+	RESPOND_TIMING,
+	RespondFileError,
+	withReloading,
+} from "../../src/respond/respond-file.ts";
 import type { Message, Respond, State } from "../../src/protocol/respond.ts";
-import { useFastTimers } from "../helpers/fast-timers.ts";
+import { TIMER_SCALE } from "../helpers/fast-timers.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-node-respond-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -236,8 +242,8 @@ it.for([
 	["loops.py", `${PYTHON_HEAD}\tpass\nwhile True: pass\n`, /loops\.py.*timed out/],
 ] as const)("%s, which never finishes loading, is given up", { tags: "long" }, async ([name, text, expected]) => {
 	// The file that only waits costs no processor time, and keeps the real limit.
-	if (name.startsWith("loops")) useFastTimers();
-	await expect(readRespond(write(name, text))).rejects.toThrow(expected);
+	const loadMs = RESPOND_TIMING.loadMs * (name.startsWith("loops") ? TIMER_SCALE : 1);
+	await expect(readRespond(write(name, text), { loadMs })).rejects.toThrow(expected);
 });
 
 it("a node that restarts continues with the latest version", async () => {

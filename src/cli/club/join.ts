@@ -37,9 +37,9 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		["$0 join club.txt --name Sophie --cores all", "search with a club"],
 		["$0 join club.txt --name Sophie --cores all --service", "the same, as a service that starts at boot"],
 	],
-	handler: async (_, argv) => {
+	handler: async ({ timerScale }, argv) => {
 		const invitation = await readInvitationFile(argv.file);
-		const config = configOf(invitation, argv);
+		const config = { ...configOf(invitation, argv), timerScale };
 		checkNode(config);
 		const isJob = config.job !== null;
 		// Each job gets its own folder, because different hosts must not share the database of imported lists.

@@ -3,7 +3,6 @@
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
-import { scaled } from "../../common/timer-scale.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
@@ -14,9 +13,9 @@ import { VERSION } from "../../platform/version.ts";
 import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 
-const WRITE_INTERVAL_MS = 5_000;
+export const STATUS_TIMING = { writeEveryMs: 5_000 };
 /** The age at which a status file is assumed to be left over from a process that no longer runs. */
-const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
+const STALE_AFTER_MS = 4 * STATUS_TIMING.writeEveryMs;
 /**
  * How long a failure stays among the warnings, as for a node. A save that keeps failing is retried within this time, so
  * its warning stays visible.
@@ -31,6 +30,7 @@ export type Failures = Map<
 
 interface StatusFileOptions {
 	readonly files: readonly string[];
+	readonly timing?: Readonly<typeof STATUS_TIMING>;
 	readonly workers: number;
 	readonly progress: WorkProgress;
 	readonly pauses: { readonly reason: string | undefined };
@@ -76,7 +76,7 @@ export function startStatusFile(options: StatusFileOptions): (isRunning: boolean
 			return { ...status, warnings: [...status.warnings, failure] };
 		}
 	};
-	const timer = setInterval(() => write(true), scaled(WRITE_INTERVAL_MS)).unref();
+	const timer = setInterval(() => write(true), (options.timing ?? STATUS_TIMING).writeEveryMs).unref();
 	write(true);
 	return write;
 }

@@ -2,6 +2,7 @@
 // Results go to results.json.txt and to stdout. With --primenet, the program AutoPrimeNet fetches assignments and
 // uploads results. Ctrl-C saves the work, and the same command resumes it.
 import { join } from "node:path";
+import { scaleTiming } from "../../common/scale-timing.ts";
 import { type Config, UsageError } from "../../options/reading.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
 import { createPauses } from "../../control/pauses.ts";
@@ -25,6 +26,7 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { slurmJob } from "../../platform/slurm.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
+import { LEASE_TIMING } from "../../storage/folder-lease.ts";
 import { defineCommand } from "../command.ts";
 import { chooseProof } from "../proof-choice.ts";
 import { runOrInstall, withServiceOption } from "../service/service.ts";
@@ -35,7 +37,7 @@ import { withCores } from "./cores.ts";
 import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
 import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
-import { type Failures, startStatusFile } from "./status-file.ts";
+import { type Failures, startStatusFile, STATUS_TIMING } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 import { hoursPerDay } from "../../options/hours.ts";
 
@@ -102,6 +104,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 			dataDir: join(config.dir, DATA_DIR),
 			folderOption: "--dir",
 			protects: config.dir,
+			timing: scaleTiming(LEASE_TIMING, config.timerScale),
 			keepsTrying: !config["exit-when-done"],
 			onLog,
 		},
@@ -230,6 +233,7 @@ async function work(
 	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
 	const writeStatus = startStatusFile({
 		files,
+		timing: scaleTiming(STATUS_TIMING, config.timerScale),
 		workers: config.workers,
 		progress,
 		pauses,

@@ -1,7 +1,6 @@
 // Lets users write their `respond` function, which handles each incoming message, and their periodic routines
 // (protocol/respond.ts) in Python. The interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works
 // both in the daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python side.
-import { scaled } from "../../common/timer-scale.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../protocol/respond.ts";
@@ -157,8 +156,8 @@ export class Python {
 	 * gets its own Python globals, which are reset when its `state.memory` is replaced. This method and the functions
 	 * throw if the Python code raises an exception or runs out of time.
 	 */
-	load(source: string, file: string, folder?: Folder): PythonRespond {
-		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
+	load(source: string, file: string, folder?: Folder, loadMs = LOAD_TIMEOUT_MS): PythonRespond {
+		const { program, functions, emptyFunctions } = this.#compile(source, file, loadMs, folder);
 		const nodes = new Map<number, PythonNode>();
 		const nodeOf = ({ id, memory }: State): PythonNode => {
 			const known = nodes.get(id);
@@ -211,17 +210,13 @@ export class Python {
 		return Object.keys(files).length === 0 ? undefined : { path, onImport: () => {} };
 	}
 
-	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {
+	#compile(source: string, file: string, loadMs: number, folder?: Folder): Definitions & { readonly program: Program } {
 		let latest = this.#latest;
 		// With a folder, always recompile: imported modules may have changed even if the main file has not.
 		if (latest?.source !== source || latest.file !== file || folder !== undefined) {
 			const program = this.#run(Infinity, () => this.#module.Program(source, file, folder));
-			latest = {
-				source,
-				file,
-				program,
-				answer: this.#run(scaled(LOAD_TIMEOUT_MS), () => program.load(this.#dependencies.now() / 1_000)),
-			};
+			const answer = this.#run(loadMs, () => program.load(this.#dependencies.now() / 1_000));
+			latest = { source, file, program, answer };
 		}
 		const definitions = this.#read(latest.answer, file) as Definitions;
 		this.#latest = latest;

@@ -2,6 +2,7 @@
 // callbacks into the rest of the search. Each component picks what it needs, and declares in its own file what it needs
 // from the other components.
 import type { Batch } from "../batch.ts";
+import type { SearchTiming } from "../limits.ts";
 import type { Ask, Fork, Journal, SharedOutput, SharedSearchDependencies, VerifiedBatch } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 import type { Partners } from "./partners.ts";
@@ -9,6 +10,7 @@ import type { Partners } from "./partners.ts";
 export interface JournalsDependencies extends Pick<SharedSearchDependencies, "hash" | "random" | "sign"> {
 	readonly emit: (output: JournalsOutput) => void;
 	readonly ask: Ask;
+	readonly timing: SearchTiming;
 	/** How many journals the node stores. Default: MAX_JOURNALS. */
 	readonly capacity?: number;
 	/** Converts a time on this node's clock (the `now` of its inputs) to Unix milliseconds. */

@@ -6,10 +6,8 @@
 // a known data loss (recovery.ts). Tests run meanwhile, and their results are stored unsigned. If the peers with the
 // later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
-import { scaled } from "../../common/timer-scale.ts";
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
-import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /** How long partners get to report this node's journal head, counted from the first partner's greeting. */
 const ANSWER_MS = 2_000;
@@ -19,7 +17,7 @@ const ANSWER_MS = 2_000;
 const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
 const POLL_INTERVAL_MS = 250;
 
-interface Dependencies extends Pick<Common, "partners" | "table"> {
+interface Dependencies extends Pick<Common, "partners" | "table" | "timing"> {
 	readonly isReceiving: (now: number, link: number) => boolean;
 	/** Called when the node may sign batches. `hasGrown` is true if peers supplied batches that its journal lacked. */
 	readonly onEnded: (now: number, hasGrown: boolean) => void;
@@ -49,7 +47,7 @@ export class HeadCheck {
 	start(now: number): void {
 		if (!this.isWaiting) return;
 		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;
-		this.#endsAt = now + scaled(FIRST_PEER_TIMEOUT_MS);
+		this.#endsAt = now + this.#dependencies.timing.firstPeerMs;
 		this.timerAt = now;
 	}
 

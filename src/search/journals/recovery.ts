@@ -2,16 +2,9 @@
 // batches of the journal that the node no longer has. If it signed another batch with one of their numbers, that would
 // count as a fork, and nobody would trust its key again. So the node signs no batch until it has fetched its journal
 // back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
-import { scaled } from "../../common/timer-scale.ts";
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
-import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
-/**
- * This node's lost journal counts as fully recovered after this long without a new batch. Waiting for an announced
- * batch restarts the period.
- */
-const QUIET_PERIOD_MS = 15_000;
 /**
  * How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time
  * for a batch.
@@ -21,7 +14,7 @@ const POLL_INTERVAL_MS = 1_000;
 /** If a poll is this late, the node was asleep or suspended. */
 const MAX_POLL_DELAY_MS = 5_000;
 
-interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {
+interface Dependencies extends Pick<Common, "emit" | "partners" | "table" | "timing"> {
 	/** Called when the node may sign batches again. */
 	readonly onRecovered: (now: number) => void;
 	readonly isStorageWorking: () => boolean;
@@ -33,7 +26,7 @@ export class Recovery {
 	isNeeded = false;
 	/** Whether this node has abandoned its key, because no peer could be asked for the lost journal. */
 	isGivenUp = false;
-	/** When the current wait of QUIET_PERIOD_MS for further batches began; null until the first peer has answered. */
+	/** When the current wait of recoveryQuietMs for further batches began; null until the first peer has answered. */
 	#quietSince: number | null = null;
 	/** The number of the journal's last batch at the previous poll. */
 	#lastSeq = 0;
@@ -55,7 +48,7 @@ export class Recovery {
 
 	/**
 	 * Notes how much of this node's journal the partners have announced. The first HAVE starts the wait of
-	 * QUIET_PERIOD_MS.
+	 * recoveryQuietMs.
 	 */
 	onHave(now: number): void {
 		if (!this.isNeeded) return;
@@ -86,7 +79,7 @@ export class Recovery {
 		this.#lastSeq = seq;
 		this.timerAt = now + POLL_INTERVAL_MS;
 		if (this.#quietSince === null) {
-			if (now - this.#waitingSince < scaled(FIRST_PEER_TIMEOUT_MS)) return;
+			if (now - this.#waitingSince < this.#dependencies.timing.firstPeerMs) return;
 			this.timerAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
@@ -98,7 +91,7 @@ export class Recovery {
 			return this.start(now);
 		}
 		if (seq < this.#announcedSeq && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
-		if (now - this.#quietSince < scaled(QUIET_PERIOD_MS)) return;
+		if (now - this.#quietSince < this.#dependencies.timing.recoveryQuietMs) return;
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;
 		this.timerAt = Number.POSITIVE_INFINITY;

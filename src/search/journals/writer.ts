@@ -3,10 +3,8 @@
 // announced, so that a crash cannot make the node sign two different batches with the same number. Other nodes would
 // take that for a fork and reject the key. Users can read a record as soon as it is stored, signed or not, so its
 // timestamp is fixed when it is first stored.
-import { scaled } from "../../common/timer-scale.ts";
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
-import { BATCH_INTERVAL_MS } from "../limits.ts";
 import { isWireRecord } from "../../protocol/messages/shared.ts";
 import type { WireRecord } from "../record.ts";
 import { event, type SearchChange } from "../shared/events.ts";
@@ -22,7 +20,7 @@ const BATCH_OVERHEAD_BYTES = 400;
 
 interface Dependencies extends Pick<
 	Common,
-	"emit" | "forks" | "hash" | "onJournalChanged" | "sign" | "table" | "unixMs"
+	"emit" | "forks" | "hash" | "onJournalChanged" | "sign" | "table" | "timing" | "unixMs"
 > {
 	readonly isRecovering: () => boolean;
 }
@@ -88,7 +86,7 @@ export class Writer {
 		// Drop an invalid record, such as an overlong factor. Peers would refuse its batch, and hence all later ones.
 		if (!isWireRecord(pending.record)) return;
 		this.#pending.push(pending);
-		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : scaled(BATCH_INTERVAL_MS);
+		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : this.#dependencies.timing.batchMs;
 		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
@@ -138,7 +136,7 @@ export class Writer {
 		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time, records };
 		const text = batchText(unsigned);
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
-		this.timerAt = this.#pending.length > 0 ? now + scaled(BATCH_INTERVAL_MS) : Number.POSITIVE_INFINITY;
+		this.timerAt = this.#pending.length > 0 ? now + this.#dependencies.timing.batchMs : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
 		// If pending records were stored unsigned, update that list in the same transaction, so that it no longer includes
 		// the records just signed.

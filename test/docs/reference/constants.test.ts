@@ -4,7 +4,7 @@ import * as limits from "../../../src/search/limits.ts";
 import { DISPUTE_TIMEOUT_MS, DISPUTE_TIMEOUT_TESTS } from "../../../src/search/shared/checks/disputes.ts";
 import { MAX_FINAL_CHECKS } from "../../../src/search/shared/checks/double-checks.ts";
 import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK } from "../../../src/search/shared/checks/trust.ts";
-import { EXIT_TIMEOUT_MS, PROOF_EXIT_TIMEOUT_MS } from "../../../src/search/shared/termination.ts";
+import { PROOF_EXIT_TIMEOUT_MS } from "../../../src/search/shared/termination.ts";
 import { MAX_LEFT_TESTS, MIN_COUNTED_WORK_SECONDS } from "../../../src/search/shared/work/begun-tests.ts";
 import { MAX_YIELDED_WORK_SECONDS } from "../../../src/search/shared/work/conflicts.ts";
 import { POSTPONE_MS, POSTPONE_TESTS } from "../../../src/search/shared/work/postponed.ts";
@@ -56,7 +56,7 @@ it("the reference has the constants of the source", async () => {
 		"pause after a check that a stranger caused": `${limits.PAUSE_FACTOR} times its duration`,
 		"highest exponent of a long check": `${limits.MAX_CHECK_FRONTIER_RATIO} times the lowest open one`,
 		"double checks for which the end of a range waits": `up to ${MAX_FINAL_CHECKS}`,
-		"longest wait for peers before an exit": `${duration(EXIT_TIMEOUT_MS)}; ${duration(PROOF_EXIT_TIMEOUT_MS)} if they want proofs`,
+		"longest wait for peers before an exit": `${duration(limits.SEARCH_TIMING.exitMs)}; ${duration(PROOF_EXIT_TIMEOUT_MS)} if they want proofs`,
 	};
 	await expectPage("constants", [
 		"# Search constants",

@@ -3,6 +3,7 @@
 import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import { headOf, type JournalsPayload } from "../../../src/search/payloads.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
+import { SEARCH_TIMING } from "../../../src/search/limits.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import type { Ask, BatchesRead, Partner } from "../../../src/search/shared/events.ts";
 
@@ -73,6 +74,7 @@ export class JournalsUnderTest {
 			"read-batches": () => ({ type: "batches-read", ...this.read, remaining: [] }),
 		};
 		this.journals = new Journals("own", {
+			timing: SEARCH_TIMING,
 			random: () => 0,
 			unixMs: (time) => time,
 			sign: () => {

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import type { JournalsOutput } from "../../../src/search/journals/dependencies.ts";
 import type { Want } from "../../../src/search/payloads.ts";
 import { Journals } from "../../../src/search/journals/journals.ts";
-import { MAX_BATCHES_PER_WANT, MAX_WANTS_PER_MESSAGE } from "../../../src/search/limits.ts";
+import { MAX_BATCHES_PER_WANT, MAX_WANTS_PER_MESSAGE, SEARCH_TIMING } from "../../../src/search/limits.ts";
 import { MAX_BATCH_BYTES } from "../../../src/search/batch.ts";
 import type { BatchesRead } from "../../../src/search/shared/events.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
@@ -29,6 +29,7 @@ class ServerUnderTest {
 	constructor(links: number, readingLinks: readonly number[]) {
 		this.#readingLinks = new Set(readingLinks);
 		this.#journals = new Journals("own", {
+			timing: SEARCH_TIMING,
 			random: () => 0,
 			unixMs: (time) => time,
 			sign: () => "",

@@ -1,7 +1,7 @@
 // The parts of the search that judge results and proofs, without a core around them. Nothing is
 // signed, stored or tested, so a scenario takes about a millisecond. Keys are given by their names.
 import { Journals } from "../../../src/search/journals/journals.ts";
-import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
+import { PROOF_PIECE_BYTES, SEARCH_TIMING } from "../../../src/search/limits.ts";
 import { isNotice, type Notice } from "../../../src/search/notices.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
@@ -44,6 +44,7 @@ export class Parts {
 
 	constructor({ seconds = 1, workers = 1, doubleCheck = 0, hasPartner = true } = {}) {
 		const common = {
+			timing: SEARCH_TIMING,
 			random: () => this.random(),
 			unixMs: (time: number) => time,
 			emit: (output: SharedOutput) => void this.outputs.push(output),
