@@ -8,8 +8,13 @@
 // The words lie in a matrix of vectors. Each lane of a row holds a run of successive words, two in each column. So the
 // index of a word is the first index of its run, plus an offset for its column. Weights multiply when indices add, so
 // it is enough to store a weight for each run, and one for each offset. The product is twice too large if it reaches 2,
-// and a flag marks this "overflow". For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not
-// the true 2^(1/4).
+// and a flag marks this "overflow". For example, take p = 13 and N = 4, in two runs that begin at words 0 and 2:
+//
+//   word = first + offset   run's weight   offset's weight   product   true weight   flag
+//   0 = 0 + 0               1              1                 1         1
+//   1 = 0 + 1               1              2^(3/4)           2^(3/4)   2^(3/4)
+//   2 = 2 + 0               2^(2/4)        1                 2^(2/4)   2^(2/4)
+//   3 = 2 + 1               2^(2/4)        2^(3/4)           2^(5/4)   2^(1/4)       overflow
 //
 //   rowWeights      the weight of each run
 //   columnWeights   the weight and the base of each offset

@@ -1,6 +1,13 @@
 // Chooses the feedback that a student sees on the exercise page, in the terminal and on the dashboard. It shows one
 // thing at a time, in this order of priority: a question about an unfilled blank (___), an error, the first failing
 // rule, or what to do next. Feedback states only what the checker observed; hints (hints.ts) appear on request.
+//
+// For example, a `respond` that only returns [] has no blank and throws no error, so onRule() reports this:
+//
+//   title       Next rule: The sender of any message is marked as alive.
+//   Call        5001 Cole gets a PING from 5002 Robinson.
+//   Your code   did nothing.
+//   It should   mark 5002 Robinson as alive.
 import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
