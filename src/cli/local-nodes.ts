@@ -133,8 +133,8 @@ export async function ask(folder: string, request: Request, subject = `the node 
 		return fail("is not accepting commands: it is starting or stopping, part of a cluster, or an older release");
 	}
 	const [silence, answered] = [new AbortController(), new AbortController()];
-	if (host !== undefined)
-		void isSilent(folder, { signal: answered.signal }).then((isGone) => isGone && silence.abort());
+	const { signal } = answered;
+	if (host !== undefined) void isSilent(folder, { signal }).then((isGone) => isGone && silence.abort());
 	try {
 		const answer = await askNode(folder, request, silence.signal);
 		if (answer !== null) return answer;

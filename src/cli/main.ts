@@ -21,7 +21,7 @@ const MAX_HELP_COLUMNS = 110;
 /** The length at which error messages are truncated, because they may quote input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
-const HELP_WORDS = ["--help", "-h", "help"];
+const HELP_OPTIONS = ["--help", "-h"];
 /** The names of errors whose messages are written for users. They are printed without a stack trace. */
 const USER_ERRORS = [
 	"CommandError",
@@ -59,16 +59,15 @@ if (args[0] === "help" && ALL_COMMANDS.includes(args[1] ?? "")) args.splice(0, 2
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the value of --json.
 const commandArg = extractCommand();
 const helpColumns = Math.min(process.stdout.columns || 80, MAX_HELP_COLUMNS);
-const wantsOverview = commandArg.length === 0 && args.length === 1 && HELP_WORDS.includes(args[0]!);
+const wantsOverview = commandArg.length === 0 && args.length === 1 && [...HELP_OPTIONS, "help"].includes(args[0]!);
 // With options but no command, show the help for the default command.
-if (commandArg.length === 0 && args.length > 1 && args.some(isHelpOption)) commandArg.push("run");
+const hasHelpOption = args.some((arg) => HELP_OPTIONS.includes(arg));
+if (commandArg.length === 0 && args.length > 1 && hasHelpOption) commandArg.push("run");
 
 // 2. Configure the parser.
+const bareParser = yargs([...commandArg, ...args.map(normalizeArgument), ...foreignArgs]);
 const parser = commands
-	.reduce(
-		(all, { addTo }) => addTo(all, timerScale),
-		yargs([...commandArg, ...args.map(normalizeArgument), ...foreignArgs]),
-	)
+	.reduce((all, { addTo }) => addTo(all, timerScale), bareParser)
 	.scriptName("gimps-node")
 	.usage("$0: a peer-to-peer search for Mersenne primes")
 	.command(
@@ -165,10 +164,6 @@ function describeMissingArgument(): string {
 	const lines = commands.flatMap(({ examples }) => examples.map(([line]) => line.replace("$0", "gimps-node")));
 	const example = lines.find((line) => line.startsWith(`gimps-node ${commandArg[0]} `));
 	return `missing a required argument${example === undefined ? "" : ` (example: ${example})`}`;
-}
-
-function isHelpOption(arg: string): boolean {
-	return arg.startsWith("-") && HELP_WORDS.includes(arg);
 }
 
 function takesValue(arg = ""): boolean {

@@ -4,12 +4,13 @@
 //
 // A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it can resume, and
 // 2^power for its proof, with which others can verify the result quickly.
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freeDiskBytes } from "../platform/resources.ts";
 import { checkFences, retryAfterOutage } from "../platform/write-fence.ts";
 import { powerWithin, proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
+import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
 
@@ -188,8 +189,4 @@ async function measure(folder: string): Promise<{ readonly bytes: number; readon
 		bytes: files.reduce((sum, { size }) => sum + size, 0),
 		changedAt: Math.max(0, ...files.map(({ mtimeMs }) => mtimeMs)),
 	};
-}
-
-function namesIn(folder: string, options = { recursive: false }): Promise<string[]> {
-	return readdir(folder, options).catch(() => []);
 }

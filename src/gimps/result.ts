@@ -15,7 +15,7 @@ import type {
 } from "../engine/engine.ts";
 import { numberName } from "../engine/limits.ts";
 import { VERSION } from "../platform/version.ts";
-import { type ResultRecord, claimsPrime } from "../search/record.ts";
+import { type ResultRecord, claimsPrime, toHex32 } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
 import { type ByteString, fromByteString, withoutBom } from "./byte-string.ts";
 import type { RunDetails } from "./run-details.ts";
@@ -204,10 +204,6 @@ function errorCode(result: RunDetails & { readonly kind?: TestKind }): string | 
 	const checks = Math.min(failedChecks, 0xf) << (kind === "LL" ? 4 : 20);
 	const roundOff = Math.min(errors - failedChecks, 0x3f) << 8;
 	return toHex32(checks | roundOff);
-}
-
-function toHex32(number: number): string {
-	return number.toString(16).toUpperCase().padStart(8, "0");
 }
 
 /** The fields of a result line for the P-1 bounds. B2 is omitted if there was no second stage. */

@@ -16,6 +16,8 @@ import { dirname, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { isMissingFile } from "../platform/file-error.ts";
+import { readStart } from "../platform/read-up-to.ts";
 import { openSync, readLimitedSync, rmSync, truncateSync, writeFileSync } from "../platform/retrying-files.ts";
 import { syncFolderSync } from "../platform/fsync.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
@@ -50,7 +52,9 @@ export function readJson(path: string): unknown {
 
 export function appendText(path: string, text: ByteString): void {
 	const isNew = !existsSync(path);
-	writeFileSync(path, codecFor(isNew ? Buffer.alloc(0) : firstBytes(path)).encode(text), { flag: "a", flush: true });
+	// The first two bytes are enough to detect the encoding.
+	const codec = codecFor(isNew ? Buffer.alloc(0) : readStart(path, 2, openSync));
+	writeFileSync(path, codec.encode(text), { flag: "a", flush: true });
 	if (isNew) syncFolderSync(dirname(path));
 }
 
@@ -122,34 +126,14 @@ export function finishReplacing(path: string, redoLog: string): void {
 
 /** Like realpathSync(), but the file that the links lead to need not exist. */
 function followLinks(path: string): string {
-	const existing = ifPresent(() => realpathSync(path));
+	const existing = attempt(() => realpathSync(path), undefined, isMissingFile);
 	if (existing !== undefined) return existing;
 	const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
 	return isLink ? followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path))) : path;
 }
 
 function readBytes(path: string): Buffer {
-	return ifPresent(() => readLimitedSync(path, MAX_FILE_MIB)) ?? Buffer.alloc(0);
-}
-
-/** The file's first two bytes, which are enough to detect its encoding. */
-function firstBytes(path: string): Buffer {
-	const bytes = Buffer.alloc(2);
-	const file = openSync(path, "r");
-	try {
-		return bytes.subarray(0, readSync(file, bytes));
-	} finally {
-		closeSync(file);
-	}
-}
-
-function ifPresent<T>(read: () => T): T | undefined {
-	try {
-		return read();
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-		throw error;
-	}
+	return attempt(() => readLimitedSync(path, MAX_FILE_MIB), Buffer.alloc(0), isMissingFile);
 }
 
 function encodeLike(existing: Buffer, text: ByteString): Buffer {

@@ -29,6 +29,10 @@ export async function explainIfRefused(action: Promise<void> | undefined): Promi
 	}
 }
 
+export function isMissingFile(error: unknown): boolean {
+	return isSystemError(error) && error.code === "ENOENT";
+}
+
 /** Whether the disk is full, or the user's quota is used up. */
 export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && ["ENOSPC", "EDQUOT"].includes(codeOf(error) ?? "");

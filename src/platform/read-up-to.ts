@@ -1,4 +1,4 @@
-// Reads a file of bounded size. Other modules use it through readLimitedSync() of retrying-files.ts.
+// Reads a bounded part of a file. Other modules use readUpTo() through readLimitedSync() of retrying-files.ts.
 import * as fs from "node:fs";
 
 /** The default size limit for files such as keys and lists. Anything larger must be the wrong file. */
@@ -20,6 +20,17 @@ export function readUpTo(path: string, maxMib: number): Buffer {
 		}
 		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
 		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read", path });
+	} finally {
+		fs.closeSync(file);
+	}
+}
+
+/** Reads the first `length` bytes of a file, or all of a shorter one. */
+export function readStart(path: string, length: number, open = fs.openSync): Buffer {
+	const bytes = Buffer.alloc(length);
+	const file = open(path, "r");
+	try {
+		return bytes.subarray(0, fs.readSync(file, bytes));
 	} finally {
 		fs.closeSync(file);
 	}

@@ -26,16 +26,13 @@ const report = () => parentPort.postMessage("import ended");
 import(workerData.url).then(report, report);`;
 const POLL_INTERVAL_MS = 100;
 
+type Exports = Readonly<Record<string, unknown>>;
 let loadCount = 0;
 
 /**
  * Imports the current version of a file, and adds every loaded file to `sources`. Errors in the user's code propagate.
  */
-export async function importAfresh(
-	path: string,
-	sources: SourceFiles,
-	loadMs: number,
-): Promise<Record<string, unknown>> {
+export async function importAfresh(path: string, sources: SourceFiles, loadMs: number): Promise<Exports> {
 	// Refuse to reload if one of the user's ES modules was loaded with require(), because Node cannot reload such a
 	// module or its imports.
 	const stuck = sources.paths.find((file) => types.isModuleNamespaceObject(requireCache[file]?.exports));

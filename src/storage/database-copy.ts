@@ -1,9 +1,10 @@
 // Copies a database that a process on another host may have open. SQLite cannot share a database with a write-ahead log
 // between hosts: even a reader would rebuild the log's index under the writer.
-import { closeSync, copyFileSync, existsSync, openSync, readSync } from "node:fs";
+import { copyFileSync, existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { explainFileError, isSystemError } from "../platform/file-error.ts";
+import { explainFileError, isMissingFile, isSystemError } from "../platform/file-error.ts";
+import { readStart } from "../platform/read-up-to.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { syncFileSync, syncFolderSync } from "../platform/fsync.ts";
 import { StorageError } from "./types.ts";
@@ -29,11 +30,7 @@ export function copyDatabase(from: string, to: string): void {
 			const header = logHeader(from);
 			copyFileSync(from, to);
 			rmSync(`${to}-wal`, { force: true });
-			try {
-				copyFileSync(`${from}-wal`, `${to}-wal`);
-			} catch (error) {
-				if (!isSystemError(error) || error.code !== "ENOENT") throw error;
-			}
+			attempt(() => copyFileSync(`${from}-wal`, `${to}-wal`), undefined, isMissingFile);
 			if (logHeader(from) === header) return;
 		}
 	} catch (error) {
@@ -66,12 +63,6 @@ export function detachDatabase(path: string): void {
 
 /** The header of the write-ahead log in hex; empty if there is no log. */
 function logHeader(path: string): string {
-	const log = attempt(() => openSync(`${path}-wal`, "r"), undefined);
-	if (log === undefined) return "";
-	try {
-		const header = Buffer.alloc(LOG_HEADER_BYTES);
-		return header.toString("hex", 0, readSync(log, header));
-	} finally {
-		closeSync(log);
-	}
+	const isNotOpened = (error: unknown): boolean => (error as NodeJS.ErrnoException).syscall === "open";
+	return attempt(() => readStart(`${path}-wal`, LOG_HEADER_BYTES).toString("hex"), "", isNotOpened);
 }

@@ -15,7 +15,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
-import { isSystemError } from "../platform/file-error.ts";
+import { isMissingFile, isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 import { renameSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
@@ -350,12 +350,7 @@ function replace(file: string, self: Holder): void {
  * not.
  */
 function readLease(folder: string): string | undefined {
-	try {
-		return readTextSync(leaseFileIn(folder));
-	} catch (error) {
-		if (isSystemError(error) && error.code === "ENOENT") return undefined;
-		throw error;
-	}
+	return attempt(() => readTextSync(leaseFileIn(folder)), undefined, isMissingFile);
 }
 
 function encode(holder: Holder): string {

@@ -8,7 +8,7 @@ import { isLocked, lockHolder } from "./data-folder.ts";
 import { remoteHolder } from "./folder-lease.ts";
 
 export function nodeFoldersIn(dataDir: string): string[] {
-	return namesIn(dataDir)
+	return attempt(() => readdirSync(dataDir), [])
 		.filter((name) => /^node-\d+$/.test(name))
 		.map((name) => join(dataDir, name));
 }
@@ -20,8 +20,4 @@ export function nodeFoldersIn(dataDir: string): string[] {
 export function isInUse(folder: string): boolean {
 	if (remoteHolder(folder) !== undefined) return true;
 	return isLocked(folder) ?? processExists(lockHolder(folder));
-}
-
-function namesIn(folder: string): string[] {
-	return attempt(() => readdirSync(folder), []);
 }

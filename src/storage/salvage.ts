@@ -3,6 +3,7 @@
 // fetches the rest from its peers later. The "small tables", which hold the node's other state (primes, peers, forks,
 // its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
+import { attempt } from "../common/attempt.ts";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import { readSmallTables, type Row } from "./schema.ts";
@@ -68,12 +69,7 @@ function hasFalseFactor(batch: Batch): boolean {
 
 /** Runs a read, and returns undefined instead of throwing if SQLite reports an error. */
 function unlessDamaged<Result>(read: () => Result): Result | undefined {
-	try {
-		return read();
-	} catch (error) {
-		if (isSqliteError(error)) return undefined;
-		throw error;
-	}
+	return attempt(read, undefined, isSqliteError);
 }
 
 /**

@@ -24,8 +24,8 @@ export async function savedTests(folder: string): Promise<{ readonly exponent: n
 	return tests;
 }
 
-export function namesIn(folder: string): Promise<string[]> {
-	return readdir(folder).catch(() => []);
+export function namesIn(folder: string, options = { recursive: false }): Promise<string[]> {
+	return readdir(folder, options).catch(() => []);
 }
 
 /** Reads a save's header. Returns undefined if the file is missing or is not a save. */

@@ -4,6 +4,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { attempt } from "../../common/attempt.ts";
 import { StorageError } from "../../storage/types.ts";
 import { isBusy, openSqlite, query, toStorageError } from "../../storage/sqlite.ts";
 import type { Fact } from "./list-parser.ts";
@@ -209,11 +210,7 @@ export class KnownStore {
 	 * they are already published.
 	 */
 	markPublished(key: string, latestImport: number): void {
-		try {
-			query(this.#database, "INSERT OR REPLACE INTO told VALUES (?, ?)", key, latestImport);
-		} catch (error) {
-			if (!isBusy(error)) throw error;
-		}
+		attempt(() => query(this.#database, "INSERT OR REPLACE INTO told VALUES (?, ?)", key, latestImport), [], isBusy);
 	}
 
 	close(): void {

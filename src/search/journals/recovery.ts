@@ -26,7 +26,7 @@ export class Recovery {
 	isNeeded = false;
 	/** Whether this node has abandoned its key, because no peer could be asked for the lost journal. */
 	isGivenUp = false;
-	/** When the current wait of recoveryQuietMs for further batches began; null until the first peer has answered. */
+	/** When the current quiet period (timing.recoveryQuietMs) began; null until the first peer has answered. */
 	#quietSince: number | null = null;
 	/** The number of the journal's last batch at the previous poll. */
 	#lastSeq = 0;
@@ -46,10 +46,7 @@ export class Recovery {
 		this.timerAt = now + POLL_INTERVAL_MS;
 	}
 
-	/**
-	 * Notes how much of this node's journal the partners have announced. The first HAVE starts the wait of
-	 * recoveryQuietMs.
-	 */
+	/** Notes how much of this node's journal the partners have announced. The first HAVE starts the quiet period. */
 	onHave(now: number): void {
 		if (!this.isNeeded) return;
 		this.#noteAnnouncements();

@@ -1,8 +1,9 @@
 // Explains why a user's program cannot be started. The OS reports only EACCES or ENOENT, and it reports ENOENT even for
 // an existing script whose #! line is wrong.
-import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
+import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { basename, delimiter, extname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { readStart } from "../../platform/read-up-to.ts";
 
 /** The command that runs a source file, by its extension. */
 const RUNNERS: Readonly<Record<string, string>> = {
@@ -30,7 +31,7 @@ export function startProblem(program: string): string | undefined {
 	const path = program.includes("/") ? program : findOnPath(program);
 	if (path === undefined || !existsSync(path)) return explainMissing(program, runner);
 	if (!isFile(path)) return `${program} is a folder: pass the command that starts your program`;
-	const start = attempt(() => readStart(path), undefined);
+	const start = attempt(() => readStart(path, FIRST_LINE_BYTES).toString(), undefined);
 	if (runner !== undefined && start?.startsWith("#!") === false) {
 		return `${program} does not begin with a #! line: use "${runner} ${program}"`;
 	}
@@ -77,14 +78,4 @@ function isExecutable(path: string): boolean {
 		accessSync(path, constants.X_OK);
 		return isFile(path);
 	}, false);
-}
-
-function readStart(path: string): string {
-	const bytes = Buffer.alloc(FIRST_LINE_BYTES);
-	const file = openSync(path, "r");
-	try {
-		return bytes.toString("utf8", 0, readSync(file, bytes));
-	} finally {
-		closeSync(file);
-	}
 }

@@ -2,6 +2,7 @@
 // localStorage. No action on the page destroys a draft. Choosing sample code (an "example") only hides the draft. If
 // the visitor then edits the example, the draft is "set aside" in a list of earlier drafts. Open tabs pick up each
 // other's edits; a tab that missed an edit sets the other tab's draft aside before saving its own.
+import { attempt } from "../../common/attempt.ts";
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 
@@ -132,11 +133,7 @@ export class Drafts {
 	}
 
 	#read(): Stored {
-		try {
-			return { ...(JSON.parse(this.#storage().getItem(STORAGE_KEY) ?? "{}") as Stored) };
-		} catch {
-			return {};
-		}
+		return attempt(() => ({ ...(JSON.parse(this.#storage().getItem(STORAGE_KEY) ?? "{}") as Stored) }), {});
 	}
 
 	#save(changes: Stored): void {
