@@ -6,7 +6,7 @@ import type { HttpServers } from "./http-servers.ts";
 import type { OwnStatus } from "./club/own-status.ts";
 import type { UserOutput } from "../respond/user-output.ts";
 import type { Club } from "./club/club.ts";
-import type { Members } from "./club/members.ts";
+import type { Members } from "./club/member-list.ts";
 import type { NodeView } from "../status/node-view.ts";
 import type { Self } from "./peers/labels.ts";
 

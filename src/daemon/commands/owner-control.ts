@@ -11,8 +11,8 @@ import type { RecentEvents } from "../logging/recent-events.ts";
 import { explainExponent } from "./explain.ts";
 import type { HttpHandler } from "../../control/local-socket.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
-import { TakeOver } from "./take-over.ts";
-import type { PauseGate } from "./pause-gate.ts";
+import { TakeOver } from "../club/take-over.ts";
+import type { PauseGate } from "../compute/pause-gate.ts";
 import { createPauses, type Pauses } from "../../control/pauses.ts";
 import { noteJob } from "../../control/slurm-queue.ts";
 

@@ -5,7 +5,7 @@ import type { HuntState, NodeState } from "../../status/node-state.ts";
 import type { Sources } from "./sources.ts";
 import type { RecentEvents } from "../logging/recent-events.ts";
 import { hoursPerDay } from "../../options/hours.ts";
-import { distantWork } from "../club/members.ts";
+import { distantWork } from "../club/member-list.ts";
 import { warningsOf } from "./warnings.ts";
 
 const MAX_UNSTABLE_PEERS = 5;

@@ -1,6 +1,6 @@
 // Pauses in the middle of a test of the real engine.
 import { afterEach, expect, it, onTestFinished } from "vitest";
-import { PauseGate } from "../../../src/daemon/commands/pause-gate.ts";
+import { PauseGate } from "../../../src/daemon/compute/pause-gate.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 

@@ -14,11 +14,11 @@ import { describeWhereabouts, findOccupants, type Occupant } from "../../control
 import { programFolder } from "../../engine/proof-space.ts";
 import { savedShares } from "../../engine/saved-work.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
-import type { ClubView } from "../club/club.ts";
-import { type Machine, machineLabels, machineNames } from "../club/roster.ts";
+import type { ClubView } from "./club.ts";
+import { type Machine, machineLabels, machineNames } from "./roster.ts";
 import { readPublicKey } from "../../storage/identity.ts";
 import { type DaemonNode, nodeFolder } from "../create-node.ts";
-import type { PauseGate } from "./pause-gate.ts";
+import type { PauseGate } from "../compute/pause-gate.ts";
 
 /**
  * The time limit for answering `drop --take-over`: long enough to detect a dead host, but shorter than the command's

@@ -1,12 +1,12 @@
 // The periodic work of a daemon outside its state machine: statistics, the progress log, and cleaning up.
-import type { DaemonNode } from "./create-node.ts";
-import { ADDRESS_CHECK_INTERVAL_MS } from "./peers/lan.ts";
-import { createProgressLog } from "./logging/progress-log.ts";
-import { SAMPLE_INTERVAL_MS } from "./logging/search-rate.ts";
-import { OWN_STATUS_INTERVAL_MS } from "./club/own-status.ts";
-import type { Parts, Reports } from "./parts.ts";
-import { PEER_MEMORY_INTERVAL_MS } from "./peers/peer-memory.ts";
-import { MEMBERS_INTERVAL_MS } from "./club/members.ts";
+import type { DaemonNode } from "../create-node.ts";
+import { ADDRESS_CHECK_INTERVAL_MS } from "../peers/lan.ts";
+import { createProgressLog } from "../logging/progress-log.ts";
+import { SAMPLE_INTERVAL_MS } from "../logging/search-rate.ts";
+import { OWN_STATUS_INTERVAL_MS } from "../club/own-status.ts";
+import type { Parts, Reports } from "../parts.ts";
+import { PEER_MEMORY_INTERVAL_MS } from "../peers/peer-memory.ts";
+import { MEMBERS_INTERVAL_MS } from "../club/member-list.ts";
 
 const MAINTENANCE_INTERVAL_MS = 60_000;
 

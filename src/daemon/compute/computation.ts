@@ -2,19 +2,19 @@
 // `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are imported results of
 // the GIMPS project.
 import { join } from "node:path";
-import type { NodeConfig } from "../options/options.ts";
-import type { Engine } from "../engine/engine.ts";
-import { storeRunDetails } from "../gimps/run-details.ts";
-import { EngineAdapter } from "./compute/engine-adapter.ts";
-import { KnownLists } from "./compute/known-lists.ts";
-import { ProofFiles } from "./compute/proofs/proof-files.ts";
-import type { SearchEngine } from "./compute/search-engine.ts";
-import { SharedChecks } from "../control/shared-checks.ts";
-import type { Core } from "../search/core/core.ts";
-import type { EngineOutput, Input, ProofOutput } from "../search/core/events.ts";
-import type { Handlers } from "../peer/driver.ts";
-import type { Emit } from "./logging/events.ts";
-import type { Identity } from "../storage/identity.ts";
+import type { NodeConfig } from "../../options/options.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { storeRunDetails } from "../../gimps/run-details.ts";
+import { EngineAdapter } from "./engine-adapter.ts";
+import { KnownLists } from "./known-lists.ts";
+import { ProofFiles } from "./proofs/proof-files.ts";
+import type { SearchEngine } from "./search-engine.ts";
+import { SharedChecks } from "../../control/shared-checks.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { EngineOutput, Input, ProofOutput } from "../../search/core/events.ts";
+import type { Handlers } from "../../peer/driver.ts";
+import type { Emit } from "../logging/events.ts";
+import type { Identity } from "../../storage/identity.ts";
 
 /**
  * Separate pools of compute processes for the search, for peers' claims of primes and for their proofs, so that none
