@@ -6,7 +6,7 @@ import { attempt } from "../common/attempt.ts";
 import { findOccupants } from "../control/occupants.ts";
 
 /** Lists the sibling folders with saved tests that no node or queued job will resume. */
-export async function foldersLeftBehind(ownFolder: string): Promise<string[]> {
+export async function foldersWithAbandonedSaves(ownFolder: string): Promise<string[]> {
 	const hasSaves = (folder: string): boolean => attempt(() => readdirSync(join(folder, "tests")).length > 0, false);
 	const others = await findOccupants(
 		{ "data-dir": dirname(ownFolder) },

@@ -21,7 +21,7 @@ interface Wait {
 
 type Writes = Pick<CoreDriver, "checkpoint" | "isStorageFailing">;
 
-export class Conditions {
+export class ConditionWaiter {
 	readonly #driver: Writes;
 	readonly #waits = new Set<Wait>();
 	#timer: NodeJS.Timeout | undefined;

@@ -17,6 +17,14 @@ import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } f
  */
 const STANDINGS = ["own", "known", "stranger", "wrong", "forked"] as const;
 export type Standing = (typeof STANDINGS)[number];
+/** The API's name for each level of trust, in the order in which keys are listed. */
+export const STANDING_OF_TRUST = {
+	own: "own",
+	forked: "forked",
+	rejected: "wrong",
+	untrusted: "stranger",
+	trusted: "known",
+} as const satisfies Record<string, Standing>;
 
 /**
  * How many exponents have each kind of result. `count` is one number, or a list with a number for each column of

@@ -5,24 +5,20 @@ import { attempt } from "../../common/attempt.ts";
 import { exportedListPath, readExported } from "../../gimps/exported-list.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 
-interface Dependencies {
-	readonly database: Pick<NodeDatabase, "summaries">;
-}
-
 export class ClubResults {
-	readonly #node: Dependencies;
+	readonly #database: NodeDatabase;
 	readonly #folder: string;
 	/** The cached number of exported exponents, and the size of the export list file when they were counted. */
 	#exported = { bytes: 0, count: 0 };
 
-	constructor(node: Dependencies, folder: string) {
-		this.#node = node;
+	constructor(database: NodeDatabase, folder: string) {
+		this.#database = database;
 		this.#folder = folder;
 	}
 
 	/** How many exponents have a result that has not been exported from this node's folder. */
 	get unreported(): number {
-		return Math.max(0, this.#node.database.summaries.resultCount - this.#exportedCount());
+		return Math.max(0, this.#database.summaries.resultCount - this.#exportedCount());
 	}
 
 	#exportedCount(): number {

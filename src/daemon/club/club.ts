@@ -6,16 +6,15 @@
 // exponents) or a reservation (a claim on one long test). The frontier is the lowest unresolved exponent.
 import { hoursPerDay } from "../../options/hours.ts";
 import type { NodeConfig } from "../../options/options.ts";
-import type { ClubState, NodeState, SearchState } from "../../status/node-state.ts";
+import type { ClubState, SearchState } from "../../status/node-state.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 import { LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { SharedStatus } from "../../search/shared/status.ts";
-import type { Sources } from "../state/sources.ts";
 import { Contacts } from "./contacts.ts";
 import { type Progress, timeLeft } from "./expected-end.ts";
-import type { MemberStatus } from "../../search/member-status.ts";
+import type { OwnStatus } from "./own-status.ts";
 import {
 	activityOf,
 	type Elsewhere,
@@ -28,6 +27,11 @@ import {
 	searchingElsewhere,
 } from "./roster.ts";
 import { hasEstimate } from "../../status/describe/running-tests.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { NodeDatabase } from "../../storage/node-database.ts";
+import type { EngineAdapter } from "../compute/engine-adapter.ts";
+import type { EventRecorder } from "../logging/event-recorder.ts";
+import type { Labels, Self } from "../peers/labels.ts";
 
 const MAX_MEMBERS = 64;
 const MAX_RESERVATIONS = 64;
@@ -48,15 +52,19 @@ export interface ClubView {
 	readonly range: OwnRange;
 }
 
-/** What this node publishes about itself. */
-interface OwnStatus {
-	readonly current: MemberStatus;
+export interface ClubDependencies {
+	readonly self: Self;
+	readonly now: () => number;
+	readonly core: Core;
+	readonly database: NodeDatabase;
+	readonly recorder: EventRecorder;
+	readonly labels: Labels;
+	readonly tests: Pick<EngineAdapter, "running">;
 }
 
 export class Club {
 	readonly #config: NodeConfig;
-	readonly #node: Sources;
-	readonly #self: Pick<NodeState, "id" | "name">;
+	readonly #node: ClubDependencies;
 	readonly #ownStatus: OwnStatus;
 	readonly #contacts = new Contacts();
 	/** The last known node id of each member, by public key. */
@@ -64,10 +72,9 @@ export class Club {
 	/** The keys of the members already logged as searching a different range, so that each is logged only once. */
 	#reported = new Set<string>();
 
-	constructor(config: NodeConfig, node: Sources, self: Pick<NodeState, "id" | "name">, ownStatus: OwnStatus) {
+	constructor(config: NodeConfig, node: ClubDependencies, ownStatus: OwnStatus) {
 		this.#config = config;
 		this.#node = node;
-		this.#self = self;
 		this.#ownStatus = ownStatus;
 	}
 
@@ -81,8 +88,8 @@ export class Club {
 
 	/** Returns the current view of the club; null unless the search is shared. */
 	observe(): ClubView | null {
-		const { clock, core, labels } = this.#node;
-		const shared = core.sharedStatus(clock.now());
+		const { core, labels } = this.#node;
+		const shared = core.sharedStatus(this.#node.now());
 		if (shared === null) return null;
 		const { from, to } = this.#config;
 		const left = to === null ? null : this.#leftByInterval(shared).reduce((sum, { count }) => sum + count, 0);
@@ -165,9 +172,9 @@ export class Club {
 	}
 
 	#machines(shared: SharedStatus): Machine[] {
-		const { clock, core, database, recorder, tests } = this.#node;
+		const { self, core, database, recorder, tests } = this.#node;
 		const { awake, largest, links, pauseEndsAt, peers } = core.status();
-		const now = unixSeconds(clock.now());
+		const now = unixSeconds(this.#node.now());
 		const seenAt = new Map(peers.map(({ id, lastSeenAt }) => [id, unixSeconds(lastSeenAt)]));
 		const peerIds = new Map(links.flatMap(({ provedKey, peer }) => (provedKey === null ? [] : [[provedKey, peer]])));
 		const leases = new Map(shared.leases.map((lease) => [lease.key, lease]));
@@ -201,9 +208,9 @@ export class Club {
 			if (trust === "own") {
 				return {
 					...common,
-					name: this.#config.name ?? (name || this.#self.name),
+					name: this.#config.name ?? (name || self.name),
 					status: this.#ownStatus.current,
-					id: this.#self.id,
+					id: self.id,
 					searchesUnleased: awake && !core.hasGivenUp && (hasSmallLeft || pauseEndsAt !== null),
 					isConnected: false,
 					isPresent: true,
@@ -256,13 +263,13 @@ export class Club {
 		{ machines, range, shared }: ClubView,
 		testing: SearchState["testing"],
 	): Pick<ClubState, "ends" | "is_first_guess"> {
-		const { clock, database } = this.#node;
+		const { database } = this.#node;
 		const working = machines.filter((machine) => activityOf(machine, range) === "working");
 		const isInRange = ({ exponent }: { readonly exponent: number }): boolean =>
 			exponent >= range.from && exponent <= (range.to ?? LARGEST_EXPONENT);
 		const unknown = { ends: null, is_first_guess: false };
 		if (range.to === null || range.left === 0 || working.length === 0) return unknown;
-		const now = unixSeconds(clock.now());
+		const now = unixSeconds(this.#node.now());
 		const isOwnWorking = working.some(({ trust }) => trust === "own");
 		const ownKey = machines.find(({ trust }) => trust === "own")?.key;
 		const own = isOwnWorking ? testing.filter((test) => test.purpose === "search" && hasEstimate(test)) : [];

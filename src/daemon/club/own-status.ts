@@ -5,36 +5,42 @@ import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { NodeConfig } from "../../options/options.ts";
 import type { RecentEvents } from "../logging/recent-events.ts";
 import type { MemberStatus } from "../../search/member-status.ts";
-import type { DaemonNode } from "../create-node.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { Input } from "../../search/core/events.ts";
+import type { NodeDatabase } from "../../storage/node-database.ts";
 
 /**
  * How often the status is checked for changes. It must be shorter than LEAVE_DELAY_MS, so that an idle node publishes
  * "leaving" before it exits.
  */
-export const OWN_STATUS_INTERVAL_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /**
  * The rate limit for publishing the "paused" status. A node that yields to other programs may pause every minute, and
  * each published status is stored forever.
  */
 const PAUSE_RATE: Rate = { burst: 8, perSecond: 1 / 1_800 };
 
-interface Dependencies extends Pick<DaemonNode, "clock" | "core" | "database" | "feed"> {
-	readonly key: string;
+export interface OwnStatusDependencies {
+	readonly now: () => number;
+	readonly core: Core;
+	readonly database: NodeDatabase;
+	readonly feed: (input: Input) => void;
 	readonly recent: RecentEvents;
 	readonly isPaused: () => boolean;
 }
 
 export class OwnStatus {
 	readonly #config: NodeConfig;
-	readonly #dependencies: Dependencies;
+	readonly #dependencies: OwnStatusDependencies;
 	readonly #pauses: TokenBucket;
 	/** The last status that this run has passed to the journal. */
 	#published: MemberStatus | undefined;
+	#timer: NodeJS.Timeout | undefined;
 
-	constructor(config: NodeConfig, dependencies: Dependencies) {
+	constructor(config: NodeConfig, dependencies: OwnStatusDependencies) {
 		this.#config = config;
 		this.#dependencies = dependencies;
-		this.#pauses = new TokenBucket(dependencies.clock.now(), PAUSE_RATE);
+		this.#pauses = new TokenBucket(dependencies.now(), PAUSE_RATE);
 	}
 
 	get current(): MemberStatus {
@@ -42,18 +48,23 @@ export class OwnStatus {
 		return { activity: this.#activity, role: this.#role, from, to };
 	}
 
-	get isPublished(): boolean {
+	/** Call this only after the stored results are loaded. `key` is the node's public key. */
+	start(key: string): void {
 		const { search, name, "network-key": networkKey } = this.#config;
-		return search === "shared" && (name !== null || networkKey !== null);
+		if (search !== "shared" || (name === null && networkKey === null)) return;
+		this.#publishIfChanged(key);
+		this.#timer = setInterval(() => this.#publishIfChanged(key), CHECK_INTERVAL_MS).unref();
 	}
 
-	/** Publishes the status if it has changed. Call this only after the stored results are loaded. */
-	publish(): void {
-		if (!this.isPublished) return;
-		const { clock, database, feed, key } = this.#dependencies;
+	stop(): void {
+		clearInterval(this.#timer);
+	}
+
+	#publishIfChanged(key: string): void {
+		const { now, database, feed } = this.#dependencies;
 		const status = this.current;
 		if (isDeepStrictEqual(status, this.#published ?? database.summaries.get(key)?.status)) return;
-		if (status.activity === "paused" && !this.#pauses.take(clock.now())) return;
+		if (status.activity === "paused" && !this.#pauses.take(now())) return;
 		this.#published = status;
 		feed({ type: "status-changed", status });
 	}

@@ -17,14 +17,15 @@ import type { Machine } from "./roster.ts";
 
 const MAX_NAMED = 10;
 
-interface Dependencies {
-	readonly clock: { readonly now: () => number };
+export interface SoleCopiesDependencies {
+	readonly self: { readonly key: string };
+	readonly folder: string;
+	readonly now: () => number;
 	readonly core: Core;
 	readonly peerMemory: Pick<PeerMemory, "deliveredSeq">;
 	readonly untilStored: () => Promise<unknown>;
 	readonly database: Pick<NodeDatabase, "batches">;
 	readonly proofs: Pick<ProofFiles, "unexported" | "unsent">;
-	readonly clubResults: Pick<ClubResults, "unreported">;
 }
 
 export interface Undelivered {
@@ -35,22 +36,20 @@ export interface Undelivered {
 }
 
 export class SoleCopies {
-	readonly #node: Dependencies;
-	readonly #key: string;
-	readonly #folder: string;
+	readonly #node: SoleCopiesDependencies;
+	readonly #clubResults: ClubResults;
 
-	constructor(node: Dependencies, key: string, folder: string) {
+	constructor(node: SoleCopiesDependencies, clubResults: ClubResults) {
 		this.#node = node;
-		this.#key = key;
-		this.#folder = folder;
+		this.#clubResults = clubResults;
 	}
 
 	get remedy(): string {
-		return `keep ${resolve(this.#folder)} until the node has synced with another member, or report them with gimps-node results --export FOLDER`;
+		return `keep ${resolve(this.#node.folder)} until the node has synced with another member, or report them with gimps-node results --export FOLDER`;
 	}
 
 	get clubRemedy(): string {
-		return `keep ${resolve(this.#folder)}, or report them with gimps-node results --export FOLDER --all`;
+		return `keep ${resolve(this.#node.folder)}, or report them with gimps-node results --export FOLDER --all`;
 	}
 
 	/** Returns this node's results and proofs that no peer has confirmed; null if there are none. */
@@ -60,7 +59,7 @@ export class SoleCopies {
 		const primes = results.filter(claimsPrime).map(({ exponent }) => `the prime M${exponent}`);
 		const others = results.filter((record) => !claimsPrime(record)).map(({ exponent }) => `M${exponent}`);
 		const found = summarize(results.length, [...new Set([...primes, ...others])], proofs);
-		if (isComplete && !isOutOfReach(this.#folder)) return found;
+		if (isComplete && !isOutOfReach(this.#node.folder)) return found;
 		const unknown = "its latest work, which cannot be read from its disk now";
 		return { results: 0, proofs: 0, ...found, what: found === null ? unknown : `${found.what}, or ${unknown}` };
 	}
@@ -70,7 +69,7 @@ export class SoleCopies {
 	 * members with a copy have left or are leaving. Returns null if there are none.
 	 */
 	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
-		const { clock, clubResults, core, proofs } = this.#node;
+		const { now, core, proofs } = this.#node;
 		const others = machines.filter(({ trust }) => trust !== "own");
 		const isLeaving = ({ status }: Machine): boolean => status?.activity === "leaving";
 		const remaining = others.filter((machine) => machine.isPresent && !isLeaving(machine));
@@ -83,13 +82,13 @@ export class SoleCopies {
 		if (isAlone && hasOnlyOwnResults && !others.every(isLeaving)) return null;
 		const holders = new Set(remaining.map(({ key }) => key));
 		const isKeptElsewhere = (exponent: number): boolean => {
-			const { results = [] } = core.exponentStatus(clock.now(), exponent) ?? {};
+			const { results = [] } = core.exponentStatus(now(), exponent) ?? {};
 			return results.some(({ key, kind }) => kind === "factor" || (kind === "PRP" && holders.has(key)));
 		};
 		const unexported = await proofs.unexported();
 		const unsent = new Set(await proofs.unsent());
 		const keptProofs = unexported.filter((exponent) => !unsent.has(exponent) && !isKeptElsewhere(exponent));
-		return summarize(isAlone ? clubResults.unreported : 0, ["all that were not exported"], keptProofs);
+		return summarize(isAlone ? this.#clubResults.unreported : 0, ["all that were not exported"], keptProofs);
 	}
 
 	/**
@@ -106,7 +105,7 @@ export class SoleCopies {
 		while (seq <= lastSeq) {
 			const count = Math.min(MAX_BATCHES_PER_WANT, lastSeq + 1 - seq);
 			// Ignore a read error here, because the database already logs it.
-			const read = await database.batches([[this.#key, seq, count]]).catch(() => null);
+			const read = await database.batches([[this.#node.self.key, seq, count]]).catch(() => null);
 			if (read === null || read.batches.length === 0) break;
 			results.push(...read.batches.flatMap(recordsOf).filter((record) => !isComputedByOthers(record)));
 			seq += read.batches.length;
@@ -116,9 +115,11 @@ export class SoleCopies {
 
 	/** Whether another key has checked the proof or repeated the test, or has found a factor. */
 	#isConfirmed(exponent: number): boolean {
-		const { results = [] } = this.#node.core.exponentStatus(this.#node.clock.now(), exponent) ?? {};
-		const own = results.find(({ key, kind }) => key === this.#key && kind === "PRP");
-		return results.some(({ key, kind, res64 }) => kind === "factor" || (key !== this.#key && res64 === own?.res64));
+		const { results = [] } = this.#node.core.exponentStatus(this.#node.now(), exponent) ?? {};
+		const own = results.find(({ key, kind }) => key === this.#node.self.key && kind === "PRP");
+		return results.some(
+			({ key, kind, res64 }) => kind === "factor" || (key !== this.#node.self.key && res64 === own?.res64),
+		);
 	}
 }
 

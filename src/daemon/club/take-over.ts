@@ -17,8 +17,10 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import type { ClubView } from "./club.ts";
 import { type Machine, machineLabels, machineNames } from "./roster.ts";
 import { readPublicKey } from "../../storage/identity.ts";
-import { type DaemonNode, nodeFolder } from "../create-node.ts";
 import type { PauseGate } from "../compute/pause-gate.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { Input } from "../../search/core/events.ts";
+import type { EventRecorder } from "../logging/event-recorder.ts";
 
 /**
  * The time limit for answering `drop --take-over`: long enough to detect a dead host, but shorter than the command's
@@ -43,17 +45,24 @@ interface Start {
 	readonly description: string;
 }
 
+export interface TakeOverDependencies {
+	readonly folder: string;
+	readonly now: () => number;
+	readonly core: Core;
+	readonly feed: (input: Input) => void;
+	readonly recorder: EventRecorder;
+	readonly gate: PauseGate;
+}
+
 export class TakeOver {
 	readonly #config: NodeConfig;
-	readonly #node: DaemonNode;
-	readonly #gate: PauseGate;
+	readonly #node: TakeOverDependencies;
 	/** Serializes take-over requests, since two could copy the same files. */
 	#queue: Promise<unknown> = Promise.resolve();
 
-	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate) {
+	constructor(config: NodeConfig, node: TakeOverDependencies) {
 		this.#config = config;
 		this.#node = node;
-		this.#gate = gate;
 	}
 
 	/**
@@ -66,7 +75,7 @@ export class TakeOver {
 	}
 
 	async #takeAll(target: number | string, view: ClubView): Promise<Answer> {
-		const neighbours = await findNeighbours(nodeFolder(this.#config));
+		const neighbours = await findNeighbours(this.#node.folder);
 		const keys = keysCalled(String(target), view.machines);
 		const reserved = reservationsOfOthers(view).filter(({ exponent, key }) => exponent === target || keys.has(key));
 		// Also include unreserved tests that have a save file: a short test is never reserved, and a long test's
@@ -119,7 +128,7 @@ export class TakeOver {
 		let start: Start;
 		try {
 			const adopt = (): Promise<Start> => this.#adoptFurthest(exponent, sources);
-			start = await (isBegun ? this.#gate.whileStopped(adopt) : adopt());
+			start = await (isBegun ? this.#node.gate.whileStopped(adopt) : adopt());
 		} catch (error) {
 			if (!isSystemError(error)) throw error;
 			return refuse(`cannot copy the test of M${exponent}: ${explainFileError(error)}; then repeat this command`);
@@ -136,8 +145,8 @@ export class TakeOver {
 	}
 
 	#has(exponent: number): boolean {
-		const { clock, core } = this.#node;
-		const { begunFor, isLeftToOthers } = core.exponentStatus(clock.now(), exponent)!;
+		const { now, core } = this.#node;
+		const { begunFor, isLeftToOthers } = core.exponentStatus(now(), exponent)!;
 		return begunFor !== undefined && !isLeftToOthers;
 	}
 
@@ -146,13 +155,13 @@ export class TakeOver {
 	 * it.
 	 */
 	async #reasonToKeep(exponent: number, neighbours: readonly Neighbour[]): Promise<string | undefined> {
-		const { clock, core } = this.#node;
-		const folder = nodeFolder(this.#config);
+		const { now, core } = this.#node;
+		const folder = this.#node.folder;
 		const ownShare = (await savedShares(folder)).get(exponent) ?? 0;
 		const isBehind = neighbours.some(({ saves }) => (saves.get(exponent) ?? 0) > ownShare);
 		if (!isBehind) return "and no other folder has a save that is further along";
-		if (core.exponentStatus(clock.now(), exponent)!.begunFor !== "own-block") return "to check a result";
-		if (this.#gate.isTestingWithoutProof(exponent) || existsSync(programFolder(folder, exponent))) {
+		if (core.exponentStatus(now(), exponent)!.begunFor !== "own-block") return "to check a result";
+		if (this.#node.gate.isTestingWithoutProof(exponent) || existsSync(programFolder(folder, exponent))) {
 			return `in a test that cannot use another save: run gimps-node drop ${exponent}, and repeat this command`;
 		}
 		return undefined;
@@ -160,7 +169,7 @@ export class TakeOver {
 
 	async #adoptFurthest(exponent: number, sources: readonly Neighbour[]): Promise<Start> {
 		const { adoptTest } = await import("../../engine/adopt-test.ts");
-		const to = nodeFolder(this.#config);
+		const to = this.#node.folder;
 		const maxBytes = this.#config["proof-disk"] * 2 ** 30;
 		const ownShare = (await savedShares(to)).get(exponent) ?? 0;
 		const shareIn = ({ saves }: Neighbour): number => saves.get(exponent) ?? 0;

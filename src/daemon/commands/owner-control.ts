@@ -4,17 +4,18 @@
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../options/options.ts";
 import type { NodeState } from "../../status/node-state.ts";
 import { memberNames } from "../../common/member-names.ts";
-import type { Club } from "../club/club.ts";
-import { type DaemonNode, nodeFolder } from "../create-node.ts";
 import { type Answer, refuse, type Request, say, serveChannel } from "../../control/channel.ts";
 import type { RecentEvents } from "../logging/recent-events.ts";
 import { explainExponent } from "./explain.ts";
 import type { HttpHandler } from "../../control/local-socket.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
-import { TakeOver } from "../club/take-over.ts";
-import type { PauseGate } from "../compute/pause-gate.ts";
 import { createPauses, type Pauses } from "../../control/pauses.ts";
 import { noteJob } from "../../control/slurm-queue.ts";
+import type { Core } from "../../search/core/core.ts";
+import type { Input } from "../../search/core/events.ts";
+import type { Membership } from "../club/membership.ts";
+import type { Computation } from "../compute/computation.ts";
+import type { EventRecorder } from "../logging/event-recorder.ts";
 
 const NOT_SHARED = refuse(
 	"this node uses --search alone, so it has no reservations: stop it with Ctrl-C, which saves its tests",
@@ -23,27 +24,32 @@ const NOT_SHARED = refuse(
 const CANNOT_STORE =
 	"the node cannot write to its database now: until it can, it will not store or announce changes, or exit on its own";
 
+interface Dependencies {
+	readonly folder: string;
+	readonly now: () => number;
+	readonly core: Core;
+	readonly feed: (input: Input) => void;
+	readonly untilStored: () => Promise<boolean>;
+	readonly recorder: EventRecorder;
+	readonly recent: RecentEvents;
+	readonly computation: Computation;
+	readonly membership: Membership;
+}
+
 export class OwnerControl {
-	readonly #node: DaemonNode;
-	readonly #folder: string;
-	readonly #isShared: boolean;
+	readonly #config: NodeConfig;
+	readonly #node: Dependencies;
 	readonly #pauses: Pauses;
-	readonly #hasWorkers: boolean;
-	readonly #staysAfterLeave: boolean;
-	readonly #takeOvers: TakeOver;
-	/** Resolves once the node has loaded its results. */
-	readonly #loaded = Promise.withResolvers<{ readonly readNodeState: () => NodeState; readonly club: Club }>();
+	/** Resolves, with a function that reads the node's state, once the node has loaded its results. */
+	readonly #loaded = Promise.withResolvers<() => NodeState>();
 	#closeChannel: (() => void) | undefined;
 
-	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate, recent: RecentEvents) {
+	constructor(config: NodeConfig, node: Dependencies) {
+		this.#config = config;
 		this.#node = node;
-		this.#folder = nodeFolder(config);
-		this.#isShared = config.search === "shared";
-		this.#hasWorkers = config.workers > 0;
-		this.#staysAfterLeave = config["stay-after-leave"] === true;
-		this.#takeOvers = new TakeOver(config, node, gate);
+		const { gate } = node.computation;
 		this.#pauses = createPauses(config, {
-			dataDir: this.#folder,
+			dataDir: node.folder,
 			resumedBy: "gimps-node resume",
 			// Count this node's busy threads. Each external program adds up to two compute processes: one for factoring and
 			// one for checking a proof.
@@ -53,7 +59,7 @@ export class OwnerControl {
 				node.feed({ type: "hold", isOnHold: true });
 				const pausedAt = performance.now();
 				await gate.pause();
-				const failures = [recent.engineWarning("save-failed"), recent.engineWarning("process-died")];
+				const failures = [node.recent.engineWarning("save-failed"), node.recent.engineWarning("process-died")];
 				return failures.find((event) => event !== undefined && event.at >= pausedAt)?.fields.engine;
 			},
 			onResume: () => {
@@ -75,21 +81,21 @@ export class OwnerControl {
 	 * before the search starts, so that a paused or leaving node begins no tests.
 	 */
 	restore(serveHttp: HttpHandler): void {
-		noteJob(this.#folder);
+		noteJob(this.#node.folder);
 		this.#pauses.start();
-		if (hasMarker(this.#folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
+		if (hasMarker(this.#node.folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
 		// Open no control channel inside a cluster, whose nodes are controlled through its dashboard.
 		if (process.env[IN_CLUSTER_VARIABLE] !== undefined) return;
 		this.#closeChannel = serveChannel(
-			this.#folder,
+			this.#node.folder,
 			(request) => this.#answer(request),
 			(reason) => this.#node.recorder.write("ledger", { ledger: `commands cannot reach this node: ${reason}` }),
 			serveHttp,
 		);
 	}
 
-	listen(readNodeState: () => NodeState, club: Club): void {
-		this.#loaded.resolve({ readNodeState, club });
+	listen(readNodeState: () => NodeState): void {
+		this.#loaded.resolve(readNodeState);
 	}
 
 	stop(): void {
@@ -103,7 +109,7 @@ export class OwnerControl {
 	 * --stay-after-leave the file is kept, because the restart may be automatic.
 	 */
 	onLeft(): void {
-		if (!this.#staysAfterLeave) setMarker(this.#folder, "leaving", false);
+		if (this.#config["stay-after-leave"] !== true) setMarker(this.#node.folder, "leaving", false);
 		this.#node.recorder.write("left", {});
 	}
 
@@ -111,13 +117,13 @@ export class OwnerControl {
 	async #resume(): Promise<Answer> {
 		const wasPaused = this.pauseReason !== null;
 		const outcome = `the node ${await this.#pauses.obey("resume")}`;
-		const retried = this.pauseReason === null ? (this.#node.programs?.resume() ?? []) : [];
+		const retried = this.pauseReason === null ? (this.#node.computation.searchEngine.programs?.resume() ?? []) : [];
 		if (retried.length === 0) return say(outcome);
 		return say(...(wasPaused ? [outcome] : []), `the node is retrying ${retried.join(", ")}`);
 	}
 
 	async #answer(request: Request): Promise<Answer> {
-		const { readNodeState, club } = await this.#loaded.promise;
+		const readNodeState = await this.#loaded.promise;
 		switch (request.command) {
 			case "state":
 				return { lines: [], state: readNodeState() };
@@ -126,11 +132,11 @@ export class OwnerControl {
 			case "pause":
 				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
-				return this.#onceStored(await this.#leave(!request.undo, club));
+				return this.#onceStored(await this.#leave(!request.undo));
 			case "drop":
 				return this.#onceStored(this.#drop(request.exponent, !request.undo));
 			case "take-over":
-				return this.#onceStored(await this.#takeOver(request.target, club));
+				return this.#onceStored(await this.#takeOver(request.target));
 			case "download-proof":
 				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
 				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
@@ -151,21 +157,21 @@ export class OwnerControl {
 	 * they cannot be stored.
 	 */
 	async #onceStored(answer: Answer): Promise<Answer> {
-		if (answer.isRefused === true || (await this.#node.conditions.untilStored())) return answer;
+		if (answer.isRefused === true || (await this.#node.untilStored())) return answer;
 		return say(...answer.lines, CANNOT_STORE);
 	}
 
-	async #leave(isLeaving: boolean, club: Club): Promise<Answer> {
-		const { clock, core, feed } = this.#node;
-		if (!this.#isShared) return NOT_SHARED;
+	async #leave(isLeaving: boolean): Promise<Answer> {
+		const { now, core, feed } = this.#node;
+		if (this.#config.search !== "shared") return NOT_SHARED;
 		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
-		const refusal = setMarker(this.#folder, "leaving", isLeaving);
+		const refusal = setMarker(this.#node.folder, "leaving", isLeaving);
 		const caveats = refusal === undefined ? [] : [`a restart will undo this, because ${refusal}`];
 		feed({ type: "leave", isLeaving });
 		if (!isLeaving) return say("the node is no longer leaving", ...caveats);
-		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
-		const copies = [...(await this.#describeSoleCopies()), ...(await this.#describeCopiesOfClub(club))];
-		const ends = this.#staysAfterLeave ? "stays idle" : "exits";
+		const begun = core.sharedStatus(now())!.begun.map(({ exponent }) => `M${exponent}`);
+		const copies = await this.#node.membership.describeSoleCopies();
+		const ends = this.#config["stay-after-leave"] === true ? "stays idle" : "exits";
 		if (begun.length === 0) {
 			return say(`the node accepts no new tests, has none to finish, and ${ends}`, ...copies, ...caveats);
 		}
@@ -178,30 +184,9 @@ export class OwnerControl {
 		);
 	}
 
-	async #describeSoleCopies(): Promise<string[]> {
-		const { core, soleCopies } = this.#node;
-		const undelivered = await soleCopies.find();
-		if (undelivered === null) return ["its peers have all results that it has computed so far"];
-		const outlook =
-			core.status().links.length === 0
-				? `no peer is connected: ${soleCopies.remedy}`
-				: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
-		return [`warning: no peer is known to have ${undelivered.what}`, outlook];
-	}
-
-	async #describeCopiesOfClub(club: Club): Promise<string[]> {
-		const { soleCopies } = this.#node;
-		const kept = await soleCopies.findOfClub(club.invitedMachines());
-		if (kept === null) return [];
-		return [
-			`warning: other members have left, so this node may have the last copy of ${kept.what}`,
-			soleCopies.clubRemedy,
-		];
-	}
-
 	#drop(exponent: number, isDropped: boolean): Answer {
-		const { clock, core, feed, proofs, recorder } = this.#node;
-		const status = core.exponentStatus(clock.now(), exponent);
+		const { now, core, feed, computation, recorder } = this.#node;
+		const status = core.exponentStatus(now(), exponent);
 		if (status === null) return NOT_SHARED;
 		if (!isDropped) {
 			if (!status.isDropped) return refuse(`M${exponent} was not dropped`);
@@ -213,7 +198,7 @@ export class OwnerControl {
 			return refuse(`M${exponent} is a probable prime, so its second run cannot be dropped`);
 		}
 		if (status.begunFor === undefined) {
-			const isProof = proofs.running().some((check) => check.exponent === exponent);
+			const isProof = computation.proofs.running().some((check) => check.exponent === exponent);
 			if (isProof) {
 				return refuse(
 					`the node is only verifying a proof for M${exponent}, which reserves nothing and cannot be dropped`,
@@ -239,27 +224,27 @@ export class OwnerControl {
 		);
 	}
 
-	async #takeOver(target: number | string, club: Club): Promise<Answer> {
-		const view = club.observe();
-		if (view === null) return NOT_SHARED;
-		if (!this.#hasWorkers) {
+	async #takeOver(target: number | string): Promise<Answer> {
+		if (this.#config.search !== "shared") return NOT_SHARED;
+		if (this.#config.workers === 0) {
 			return refuse(
 				"this node has no workers: run the command on a machine that runs tests, or restart it with --workers 1",
 			);
 		}
 		if (this.#node.core.isLeaving) return refuse("the node is leaving: run gimps-node leave --undo first");
-		return this.#takeOvers.request(target, view);
+		return this.#node.membership.takeOver(target);
 	}
 
 	#explain(exponent: number, state: NodeState): Answer {
-		const { clock, core, lists } = this.#node;
-		const status = core.exponentStatus(clock.now(), exponent);
+		const { now, core, computation } = this.#node;
+		const status = core.exponentStatus(now(), exponent);
 		if (status === null) {
 			return refuse("this node uses --search alone, so it stores no results for individual exponents");
 		}
 		const labelOf = (key: string): string =>
 			state.members?.find((member) => key.startsWith(member.key))?.label ?? memberNames()(key);
 		const nameOf = (key: string): string => (key === state.key ? "this node" : labelOf(key));
-		return { lines: explainExponent(exponent, status, { isListed: lists.isListedComposite(exponent), nameOf }) };
+		const isListed = computation.lists.isListedComposite(exponent);
+		return { lines: explainExponent(exponent, status, { isListed, nameOf }) };
 	}
 }

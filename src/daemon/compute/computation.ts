@@ -1,7 +1,6 @@
-// Builds the parts of a daemon that compute, and the handlers through which its state machine (the core) uses them:
-// `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are imported results of
-// the GIMPS project.
+// Builds the parts of a daemon that compute, and the handlers through which its state machine (the core) uses them.
 import { join } from "node:path";
+import { sum } from "../../common/sum.ts";
 import type { NodeConfig } from "../../options/options.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { storeRunDetails } from "../../gimps/run-details.ts";
@@ -14,7 +13,8 @@ import type { Core } from "../../search/core/core.ts";
 import type { EngineOutput, Input, ProofOutput } from "../../search/core/events.ts";
 import type { Handlers } from "../../peer/driver.ts";
 import type { Emit } from "../logging/events.ts";
-import type { Identity } from "../../storage/identity.ts";
+import type { Work } from "../logging/search-rate.ts";
+import { PauseGate } from "./pause-gate.ts";
 
 /**
  * Separate pools of compute processes for the search, for peers' claims of primes and for their proofs, so that none
@@ -26,9 +26,11 @@ export interface Engines {
 	readonly proofEngine: Engine;
 }
 
-interface Dependencies extends Engines {
+interface Dependencies {
+	readonly engines: Engines;
 	readonly core: Core;
-	readonly identity: Identity;
+	/** The node's public key. */
+	readonly key: string;
 	readonly folder: string;
 	readonly emit: Emit;
 	readonly feed: (input: Input) => void;
@@ -41,10 +43,28 @@ interface Dependencies extends Engines {
 	readonly isStopping: () => boolean;
 }
 
-export type Computation = ReturnType<typeof createComputation>;
+export interface Computation {
+	readonly tests: EngineAdapter;
+	/** The files that prove long tests. */
+	readonly proofs: ProofFiles;
+	/** The imported results of the GIMPS project. */
+	readonly lists: KnownLists;
+	readonly sharedChecks: SharedChecks;
+	readonly gate: PauseGate;
+	readonly searchEngine: SearchEngine;
+	readonly engines: readonly Engine[];
+	readonly handlers: Handlers<EngineOutput | ProofOutput>;
+	/** Returns the work done since the node started. */
+	readonly workDone: () => Work;
+	readonly cpuSeconds: () => number;
+}
 
-export function createComputation(config: NodeConfig, dependencies: Dependencies) {
-	const { core, identity, folder, emit, feed, now, checkpoint, searchEngine, checkEngine, proofEngine } = dependencies;
+export function createComputation(config: NodeConfig, dependencies: Dependencies): Computation {
+	const { core, key, folder, emit, feed, now, checkpoint } = dependencies;
+	const gate = new PauseGate();
+	const { checkEngine } = dependencies.engines;
+	const searchEngine = gate.guard(dependencies.engines.searchEngine);
+	const proofEngine = gate.guard(dependencies.engines.proofEngine);
 	/** Logs a failure unless the node is stopping, which makes running work fail. */
 	const logFailure: Emit = (name, facts) => {
 		if (!dependencies.isStopping()) emit(name, facts);
@@ -53,7 +73,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	const lists = new KnownLists({
 		config: isJob ? { ...config, "data-dir": folder } : config,
 		isJob,
-		key: identity.publicKey,
+		key,
 		feed,
 		hasRoom: () => core.hasRoomForListedFactors,
 		checkpoint,
@@ -65,7 +85,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 		folder: join(folder, "proofs"),
 		workers: config.workers,
 		isChecked: (exponent): boolean => core.exponentStatus(now(), exponent)?.state === "double-checked",
-		emit: emit,
+		emit,
 		onPlan: (plan) => emit("proof-planned", plan),
 		maxBytes: config["proof-disk"] * 2 ** 30,
 		engine: proofEngine,
@@ -104,9 +124,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 		"drop-proof": ({ hash }) => proofs.drop(hash),
 	};
 	const engines = [searchEngine, checkEngine, proofEngine];
-	const workDone = () => ({
-		tests: tests.testsDone,
-		squarings: engines.reduce((sum, engine) => sum + engine.squarings(), 0),
-	});
-	return { lists, proofs, sharedChecks, tests, engines, workDone, handlers };
+	const workDone = (): Work => ({ tests: tests.testsDone, squarings: sum(engines.map((each) => each.squarings())) });
+	const cpuSeconds = (): number => sum(engines.map((each) => each.cpuSeconds()));
+	return { tests, proofs, lists, sharedChecks, gate, searchEngine, engines, handlers, workDone, cpuSeconds };
 }

@@ -14,7 +14,6 @@ import {
 	nodeLabel,
 	skeleton,
 } from "../../common/member-names.ts";
-import type { Machine } from "../club/roster.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
 
 const MAX_NODES = 1_024;
@@ -45,7 +44,8 @@ export interface Self {
 	readonly key: string;
 }
 
-type Member = Pick<Machine, "key" | "id" | "name">;
+/** A member of the shared search. Its node id may be unknown. */
+export type Member = Omit<Self, "id"> & { readonly id: number | null };
 
 export class Labels {
 	readonly #dependencies: Dependencies;

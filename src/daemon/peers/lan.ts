@@ -11,7 +11,7 @@ import type { NodeConfig } from "../../options/options.ts";
  * How often this machine's IP address is checked for changes. It is shorter than the link timeout, so that
  * reconnections advertise the new address.
  */
-export const ADDRESS_CHECK_INTERVAL_MS = 4_000;
+const ADDRESS_CHECK_INTERVAL_MS = 4_000;
 /** The timeout for DNS lookups at startup, so that a slow name server cannot delay the node for long. */
 const LOOKUP_WAIT_MS = 3_000;
 
@@ -51,18 +51,23 @@ async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
 	});
 }
 
-/**
- * Returns a function that chooses the address to advertise again, and reports any change. `inUse` returns this
- * machine's addresses that carry links.
- */
-export function createAddressCheck(
+export interface AddressWatcher {
+	/** Chooses the address to advertise again, and reports any change. */
+	readonly check: () => void;
+	readonly start: () => void;
+	readonly stop: () => void;
+}
+
+/** Follows changes of this machine's address. `inUse` returns this machine's addresses that carry links. */
+export function createAddressWatcher(
 	{ advertise, host: boundHost, port, followsOwnAddress }: NodeConfig,
 	inUse: () => ReadonlySet<string>,
 	onChange: (address: string) => void,
-): () => void {
+): AddressWatcher {
 	const choose = createAddressChooser();
 	let current = parseAddress(advertise ?? "")?.host;
-	return () => {
+	let timer: NodeJS.Timeout | undefined;
+	const check = (): void => {
 		if (followsOwnAddress !== true) return;
 		// Ignore the IPv6 addresses of outgoing links if the node listens only on IPv4.
 		const host = choose(new Set([...inUse()].filter((each) => boundHost === "::" || !each.includes(":"))));
@@ -70,6 +75,10 @@ export function createAddressCheck(
 		current = host;
 		onChange(formatAddress({ host, port }));
 	};
+	const start = (): void => {
+		if (followsOwnAddress === true) timer = setInterval(check, ADDRESS_CHECK_INTERVAL_MS).unref();
+	};
+	return { check, start, stop: () => clearInterval(timer) };
 }
 
 /**

@@ -1,6 +1,5 @@
 // Builds the components that observe a node's peers for `status` and the dashboard. They track display names (labels),
-// machines that run with a copy of the same key (clones), and connections that keep dropping. create-node.ts calls
-// this.
+// machines that run with a copy of the same key (clones), and connections that keep dropping.
 import { fieldsOf } from "../../common/loose-json.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
@@ -20,7 +19,16 @@ interface Dependencies {
 	readonly now: () => number;
 }
 
-export function createObservers(config: NodeConfig, { self, core, database, emit, now }: Dependencies) {
+export interface PeerObservers {
+	readonly labels: Labels;
+	readonly clones: Clones;
+	readonly unstableLinks: UnstableLinks;
+	readonly nameExchange: NameExchange;
+	/** Emits an event, after the observers have seen it. */
+	readonly observeAndEmit: Emit;
+}
+
+export function createObservers(config: NodeConfig, { self, core, database, emit, now }: Dependencies): PeerObservers {
 	const signedNameOf = (key: string): string => database.summaries.get(key)?.name ?? "";
 	const labels = new Labels(self, { keyOf: (id) => core.peerKeys.get(id), signedNameOf });
 	if (config.lan) {
@@ -34,7 +42,6 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 	}
 	const clones = new Clones(self.id, now, (peer, hint) => emit("clone-found", { peer, hint }));
 	const unstableLinks = new UnstableLinks();
-	/** Emits an event, after the observers have seen it. */
 	const observeAndEmit: Emit = (name, fields) => {
 		if (name === "link-opened") unstableLinks.onOpened(now(), (fields as NodeEvents["link-opened"]).peer);
 		if (name === "link-closed") {

@@ -11,7 +11,7 @@ import type { NodeDatabase } from "../../storage/node-database.ts";
 import type { Change } from "../../storage/types.ts";
 
 /** How often peer data is saved. A crash or a backup misses at most one interval's changes. */
-export const PEER_MEMORY_INTERVAL_MS = 1_000;
+const SAVE_INTERVAL_MS = 1_000;
 
 interface Dependencies {
 	readonly now: () => number;
@@ -25,6 +25,7 @@ export class PeerMemory {
 	readonly #deliveredEarlier: number;
 	/** The peer data that was last written to the database; null after a failed write. */
 	#stored: Change | null;
+	#timer: NodeJS.Timeout | undefined;
 
 	constructor(node: Dependencies, key: string, folder: string) {
 		const { peers, delivered } = node.database.restored;
@@ -39,8 +40,18 @@ export class PeerMemory {
 		return Math.max(this.#deliveredEarlier, this.#node.core.deliveredSeq);
 	}
 
-	/** Stores the peers' addresses and `deliveredSeq` if they have changed. Call this only after the core has started. */
-	save(): void {
+	/** Call this only after the core has started. */
+	start(): void {
+		this.#timer = setInterval(() => this.#save(), SAVE_INTERVAL_MS).unref();
+	}
+
+	/** Saves once more, unless the node never started. */
+	stop(): void {
+		if (this.#timer !== undefined) this.#save();
+		clearInterval(this.#timer);
+	}
+
+	#save(): void {
 		const { core, database, now } = this.#node;
 		const seq = this.deliveredSeq;
 		const change = { peers: core.addressesToStore(now()), delivered: seq > 0 ? { key: this.#key, seq } : undefined };

@@ -4,7 +4,7 @@ import { MAX_READABLE_ID, memberLabel, memberNames } from "../../common/member-n
 import type { Candidate } from "../../protocol/credit.ts";
 import type { PrimeClaim } from "../../search/shared/prime-claims.ts";
 import type { HuntState, NodeState } from "../../status/node-state.ts";
-import type { Machine } from "../club/roster.ts";
+import type { Member } from "../peers/labels.ts";
 import type { Sources } from "./sources.ts";
 
 const MAX_CLAIMS = 16;
@@ -12,9 +12,9 @@ const MAX_CLAIMS = 16;
 type Finders = Pick<HuntState, "claims" | "claims_omitted"> & { readonly ofLargest: string | null };
 
 export function findersOf(
-	{ core, database, labels }: Sources,
+	{ core, database, observers: { labels } }: Pick<Sources, "core" | "database" | "observers">,
 	state: NodeState,
-	machines: readonly Machine[],
+	machines: readonly Member[],
 ): Finders {
 	const claims = core.primeClaims().sort((a, b) => rankOf(b) - rankOf(a) || b.exponent - a.exponent);
 	if (claims.length === 0 && state.biggest_prime === 2) return { claims: [], claims_omitted: 0, ofLargest: null };

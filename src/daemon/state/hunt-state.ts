@@ -3,9 +3,8 @@
 import type { NodeConfig } from "../../options/options.ts";
 import type { HuntState, NodeState } from "../../status/node-state.ts";
 import type { Sources } from "./sources.ts";
-import type { RecentEvents } from "../logging/recent-events.ts";
 import { hoursPerDay } from "../../options/hours.ts";
-import { distantWork } from "../club/member-list.ts";
+import type { ClubReport } from "../club/membership.ts";
 import { warningsOf } from "./warnings.ts";
 
 const MAX_UNSTABLE_PEERS = 5;
@@ -13,26 +12,26 @@ const LONG_TEST_SECONDS = 600;
 
 export function huntState(
 	config: NodeConfig,
-	node: Sources & { readonly recent: RecentEvents },
+	node: Sources,
 	state: NodeState,
-	paused: string | null,
-	clubWarnings: readonly string[],
+	club: ClubReport,
 ): Omit<HuntState, "claims" | "claims_omitted"> {
-	const { clock, core, driver, lists, ownResults, recent } = node;
+	const { now, core, ownResults, recent } = node;
+	const { lists, proofs, searchEngine } = node.computation;
+	const paused = node.pauseReason();
 	const { frontier, from, mode, standing, testing } = state.search;
 	const candidates = [...state.discoveries, ...state.confirmations, ...ownResults.latest].map(
 		({ exponent }) => exponent,
 	);
 	const isVerifiedPrime = (exponent: number): boolean => {
-		const status = exponent < from ? null : core.exponentStatus(clock.now(), exponent);
+		const status = exponent < from ? null : core.exponentStatus(now(), exponent);
 		return status?.state === "prime" && status.isInRange && status.isVerifiedHere;
 	};
-	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
+	const isLong = (exponent: number): boolean => searchEngine.estimateSeconds(exponent) > LONG_TEST_SECONDS;
 	// Check the exponents of the running tests as well as the next one in the range, because a node finishes its tests
 	// even after its range has changed.
 	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
-	const wasApart = recent.latest("range-apart") !== undefined;
-	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;
+	const shared = hasLongTests || recent.latest("range-apart") !== undefined ? core.sharedStatus(now()) : null;
 	const begun = shared?.begun.filter(({ exponent }) => isLong(exponent)) ?? [];
 	const listed = begun.filter(({ exponent, reason }) => reason === "own-block" && lists.isListedComposite(exponent));
 	const { join, peers } = config;
@@ -49,7 +48,7 @@ export function huntState(
 		})),
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
-		unreported: node.clubResults.unreported,
+		unreported: club.unreported,
 		warnings: [
 			...peerWarnings(node, state),
 			...warningsOf({
@@ -59,14 +58,14 @@ export function huntState(
 				addresses: state.addresses ?? [],
 				join,
 				dhtBootstrap: config["dht-bootstrap"],
-				isStorageFailing: driver.isStorageFailing,
+				isStorageFailing: node.peer.driver.isStorageFailing,
 				hasGivenUp: core.hasGivenUp,
 				paused,
 				testing,
-				distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
-				ofClub: clubWarnings,
-				ofPrograms: node.programs?.warnings() ?? [],
-				proofsOverLimit: node.proofs.overLimit,
+				distantWork: club.distantWork,
+				ofClub: club.warnings,
+				ofPrograms: searchEngine.programs?.warnings() ?? [],
+				proofsOverLimit: proofs.overLimit,
 				listedTests: listed.map(({ exponent }) => exponent),
 			}),
 		],
@@ -74,9 +73,9 @@ export function huntState(
 }
 
 /** Returns warnings about cloned data folders and unstable connections. */
-function peerWarnings({ clock, clones, labels, unstableLinks }: Sources, { links }: NodeState): string[] {
+function peerWarnings({ now, observers: { clones, labels, unstableLinks } }: Sources, { links }: NodeState): string[] {
 	const unstable = [...new Set(links.map(({ peer }) => peer))].flatMap((peer) => {
-		const problem = unstableLinks.problemOf(clock.now(), peer);
+		const problem = unstableLinks.problemOf(now(), peer);
 		return problem === undefined ? [] : `The connection to ${labels.ofId(peer)} is unstable: ${problem}.`;
 	});
 	return [...clones.warnings(), ...unstable.slice(0, MAX_UNSTABLE_PEERS)];

@@ -1,18 +1,18 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who
-// works where, and which keys are trusted. ../node-state.ts defines the fields. Nodes divide the exponents into blocks
+// works where, and which keys are trusted. status/node-state.ts defines the fields. Nodes divide the exponents into blocks
 // of consecutive exponents, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a
 // lease.
 //
 // A reservation claims a single exponent for a long test. Each node is identified by the public key that signs its
 // results. The frontier is the lowest unresolved exponent.
 import { sum } from "../../common/sum.ts";
-import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../../status/node-state.ts";
+import { NO_SEARCH, type SearchState, STANDING_OF_TRUST, type StandingState } from "../../status/node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";
 import type { KeyStatus, SharedStatus } from "../../search/shared/status.ts";
-import type { Sources } from "./sources.ts";
+import type { Core } from "../../search/core/core.ts";
 import { shortKey } from "../logging/log-lines.ts";
 import { unixSeconds } from "../../peer/system-clock.ts";
-import type { SearchRate } from "../logging/search-rate.ts";
+import type { SearchRate, Work } from "../logging/search-rate.ts";
 import { stripBounds, stripState } from "./strip.ts";
 
 const CACHE_MS = 1_000;
@@ -24,19 +24,13 @@ const MAX_KEYS = 64;
  * this wide.
  */
 const MAX_COUNTED_WIDTH = 20_000;
-/** The API's name for each level of trust, in the order in which keys are listed. */
-export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
-	own: "own",
-	forked: "forked",
-	rejected: "wrong",
-	untrusted: "stranger",
-	trusted: "known",
-};
 
-interface SearchReportOptions extends Pick<Sources, "core" | "workDone"> {
+interface SearchReportOptions {
+	readonly core: Core;
+	readonly workDone: () => Work;
 	readonly searchRate: SearchRate;
 	/** The imported lists of GIMPS results. Their counts are reported as `listed`. */
-	readonly lists: Pick<Sources["lists"], "counts">;
+	readonly lists: { readonly counts: SearchState["listed"] };
 	readonly key: string;
 	/** Bounds of the search range, inclusive. */
 	readonly from: number;
@@ -152,7 +146,7 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 }
 
 function countLeft(
-	core: SearchReportOptions["core"],
+	core: Core,
 	frontier: number | null,
 	to: number | null,
 ): Pick<SearchState, "left" | "is_left_exact"> {
@@ -175,13 +169,13 @@ function keyStates(keys: readonly KeyStatus[]): Pick<SearchState, "standing" | "
 	const withTrust = (wanted: string): KeyStatus[] => keys.filter(({ trust }) => trust === wanted);
 	const count = (wanted: KeyStatus["trust"]): number => withTrust(wanted).length;
 	return {
-		standing: Object.keys(STANDINGS).flatMap(withTrust).slice(0, MAX_KEYS).map(keyState),
+		standing: Object.keys(STANDING_OF_TRUST).flatMap(withTrust).slice(0, MAX_KEYS).map(keyState),
 		keys: { known: count("trusted"), stranger: count("untrusted"), wrong: count("rejected"), forked: count("forked") },
 	};
 }
 
 function keyState({ key, trust, batches, records, confirmed }: KeyStatus): StandingState {
-	const fields = { key: shortKey(key), pages: batches, records, state: STANDINGS[trust] };
+	const fields = { key: shortKey(key), pages: batches, records, state: STANDING_OF_TRUST[trust] };
 	return trust === "untrusted" ? { ...fields, confirmed, confirmed_needed: CONFIRMATIONS_FOR_TRUST } : fields;
 }
 

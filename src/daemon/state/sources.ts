@@ -1,37 +1,25 @@
-// The parts of a running node from which its state is collected. daemon/create-node.ts builds them.
-import type { Engine } from "../../engine/engine.ts";
-import type { EngineAdapter } from "../compute/engine-adapter.ts";
-import type { KnownLists } from "../compute/known-lists.ts";
-import type { ProofFiles } from "../compute/proofs/proof-files.ts";
-import type { SearchEngine } from "../compute/search-engine.ts";
+// The parts of a running node from which its state is collected.
 import type { Core } from "../../search/core/core.ts";
 import type { Input, Output } from "../../search/core/events.ts";
 import type { Peer } from "../../peer/peer.ts";
-import type { SystemClock } from "../../peer/system-clock.ts";
-import type { EventRecorder } from "../logging/event-recorder.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
-import type { ClubResults } from "../club/club-results.ts";
+import type { Membership } from "../club/membership.ts";
+import type { Computation } from "../compute/computation.ts";
+import type { EventRecorder } from "../logging/event-recorder.ts";
+import type { RecentEvents } from "../logging/recent-events.ts";
+import type { PeerObservers } from "../peers/observers.ts";
 import type { OwnResults } from "./own-results.ts";
-import type { Clones } from "../peers/clones.ts";
-import type { Labels } from "../peers/labels.ts";
-import type { UnstableLinks } from "../peers/unstable-links.ts";
 
-export interface Sources extends Pick<Peer<Input, Output>, "driver" | "transport"> {
-	readonly clock: SystemClock;
+export interface Sources {
+	readonly now: () => number;
 	readonly core: Core;
+	readonly peer: Peer<Input, Output>;
 	readonly database: NodeDatabase;
 	readonly recorder: EventRecorder;
-	readonly labels: Labels;
-	readonly clones: Clones;
-	readonly unstableLinks: UnstableLinks;
-	readonly engines: readonly Engine[];
-	readonly tests: EngineAdapter;
-	readonly proofs: ProofFiles;
-	readonly lists: KnownLists;
-	readonly programs: SearchEngine["programs"];
+	readonly recent: RecentEvents;
+	readonly observers: PeerObservers;
+	readonly computation: Computation;
+	readonly membership: Membership;
 	readonly ownResults: OwnResults;
-	readonly clubResults: ClubResults;
-	readonly secondsPerTest: (exponent: number) => number;
-	/** Returns the work done since the node started. */
-	readonly workDone: () => { readonly tests: number; readonly squarings: number };
+	readonly pauseReason: () => string | null;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { EventBus } from "../../../src/daemon/logging/events.ts";
 import { alertOnPrimes } from "../../../src/daemon/compute/prime-alert.ts";
-import { distantWork } from "../../../src/daemon/club/member-list.ts";
+import { distantWork } from "../../../src/daemon/club/distant-work.ts";
 import { JournalSummaries, nameToWire, summarize } from "../../../src/search/journal-summaries.ts";
 
 test("a key has its latest name in plain text, and no credit for imported factors", () => {

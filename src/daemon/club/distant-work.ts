@@ -1,0 +1,36 @@
+// Detects that a node searches a different range from all others, usually because of a wrong --from or --to.
+import { KNOWN_EXPONENTS } from "../../common/known-primes.ts";
+import { blockOf } from "../../search/blocks.ts";
+import type { SharedStatus } from "../../search/shared/status.ts";
+import type { Range } from "./roster.ts";
+
+/**
+ * When ranges are compared, a search without --to is treated as extending at least to this exponent, which it soon
+ * reaches.
+ */
+const SOON_REACHED = 500_000;
+
+/**
+ * Returns an exponent of another node if all of them work below half this range's start or above twice its end;
+ * otherwise null. It uses leases and reservations, so it works for all releases.
+ */
+export function distantWork(
+	{ keys, leases, reservations, frontier }: Pick<SharedStatus, "keys" | "leases" | "reservations" | "frontier">,
+	{ from, to }: Range,
+): number | null {
+	const ownKey = keys.find(({ trust }) => trust === "own")?.key;
+	// Ignore leases on blocks that contain a known prime: a node that has finished its range takes one just to verify
+	// that prime.
+	const isCheck = (start: number): boolean => frontier === null && hasKnownPrime(start);
+	const exponents = [
+		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks.filter((start) => !isCheck(start)))),
+		...reservations.flatMap(({ key, exponent }) => (key === ownKey ? [] : [exponent])),
+	];
+	const end = to ?? Math.max(frontier ?? from, SOON_REACHED);
+	return exponents.every((exponent) => exponent < from / 2 || exponent > 2 * end) ? (exponents[0] ?? null) : null;
+}
+
+function hasKnownPrime(start: number): boolean {
+	const { end } = blockOf(start);
+	return KNOWN_EXPONENTS.values().some((exponent) => exponent >= start && exponent < end);
+}

@@ -1,0 +1,141 @@
+// A node's membership in a shared search, and the only file of this folder that others import. It tells the others this
+// node's name and status, tracks theirs, takes over their tests, and warns before the only copy of a result is lost.
+import type { Answer } from "../../control/channel.ts";
+import type { NodeConfig } from "../../options/options.ts";
+import type { LinkStatus } from "../../protocol/status.ts";
+import type { ClubState, MemberState, SearchState } from "../../status/node-state.ts";
+import type { Member } from "../peers/labels.ts";
+import { ClubResults } from "./club-results.ts";
+import { Club, type ClubDependencies } from "./club.ts";
+import { distantWork } from "./distant-work.ts";
+import { MemberList } from "./member-list.ts";
+import { OwnStatus, type OwnStatusDependencies } from "./own-status.ts";
+import { SoleCopies, type SoleCopiesDependencies } from "./sole-copies.ts";
+import { TakeOver, type TakeOverDependencies } from "./take-over.ts";
+
+const UPDATE_INTERVAL_MS = 2_000;
+
+type PartDependencies = ClubDependencies & OwnStatusDependencies & SoleCopiesDependencies & TakeOverDependencies;
+type Dependencies = PartDependencies & { readonly linkCount: () => number };
+
+/** The club's share of GET /state. */
+export interface ClubReport {
+	readonly members: MemberState[];
+	readonly club: ClubState | null;
+	readonly machines: readonly Member[];
+	readonly warnings: readonly string[];
+	/** An exponent of another node, if all of them work far from this node's range. */
+	readonly distantWork: number | null;
+	readonly unreported: number;
+}
+
+export class Membership {
+	readonly #config: NodeConfig;
+	readonly #node: Dependencies;
+	readonly #ownStatus: OwnStatus;
+	readonly #club: Club;
+	readonly #members: MemberList;
+	readonly #results: ClubResults;
+	readonly #soleCopies: SoleCopies;
+	readonly #takeOver: TakeOver;
+	#timer: NodeJS.Timeout | undefined;
+	#hasLoggedDistantWork = false;
+	/** Whether the timer skipped an update, which report() must then perform. */
+	#isStale = false;
+	#linkChanges = 0;
+
+	constructor(config: NodeConfig, node: Dependencies) {
+		this.#config = config;
+		this.#node = node;
+		this.#ownStatus = new OwnStatus(config, node);
+		this.#club = new Club(config, node, this.#ownStatus);
+		this.#members = new MemberList(node.labels, node.recorder.write);
+		this.#results = new ClubResults(node.database, node.folder);
+		this.#soleCopies = new SoleCopies(node, this.#results);
+		this.#takeOver = new TakeOver(config, node);
+	}
+
+	/** Call this only after the stored results are loaded. */
+	start(): void {
+		const { self, database, feed } = this.#node;
+		// Publish the node's name only if it was set with --name, because the default may reveal the computer's host name.
+		const publishedName = database.summaries.get(self.key)?.name ?? "";
+		const { name } = this.#config;
+		if (name !== null && name.trim() !== publishedName) feed({ type: "named", name: self.name });
+		this.#ownStatus.start(self.key);
+		this.#update();
+		this.#timer = setInterval(() => this.#onTimer(), UPDATE_INTERVAL_MS).unref();
+	}
+
+	stop(): void {
+		this.#ownStatus.stop();
+		clearInterval(this.#timer);
+	}
+
+	report(links: readonly LinkStatus[], testing: SearchState["testing"]): ClubReport {
+		if (this.#isStale) this.#update();
+		const view = this.#club.observe();
+		const wasApart = this.#node.recent.latest("range-apart") !== undefined;
+		return {
+			members: this.#members.list(links),
+			club: view && this.#club.state(view, testing),
+			machines: view?.machines ?? [],
+			warnings: view === null ? [] : this.#club.warnings(view),
+			distantWork: view !== null && wasApart ? distantWork(view.shared, this.#config) : null,
+			unreported: this.#results.unreported,
+		};
+	}
+
+	/** Takes over the tests of a departed member. The search must be shared. */
+	takeOver(target: number | string): Promise<Answer> {
+		return this.#takeOver.request(target, this.#club.observe()!);
+	}
+
+	/** Logs the results that only this node has: its own and, if it is leaving, those of members that have left. */
+	async warnOfSoleCopies(isLeaving: boolean): Promise<void> {
+		const { recorder } = this.#node;
+		const own = await this.#soleCopies.find();
+		if (own !== null) recorder.write("only-copy", { ...own, hint: this.#soleCopies.remedy });
+		const kept = isLeaving ? await this.#soleCopies.findOfClub(this.#club.invitedMachines()) : null;
+		if (kept !== null) recorder.write("only-copy", { ...kept, hint: this.#soleCopies.clubRemedy });
+	}
+
+	/** Returns the lines in which `leave` says what would be lost with this node. */
+	async describeSoleCopies(): Promise<string[]> {
+		const undelivered = await this.#soleCopies.find();
+		const outlook =
+			this.#node.core.status().links.length === 0
+				? `no peer is connected: ${this.#soleCopies.remedy}`
+				: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
+		const own =
+			undelivered === null
+				? ["its peers have all results that it has computed so far"]
+				: [`warning: no peer is known to have ${undelivered.what}`, outlook];
+		const kept = await this.#soleCopies.findOfClub(this.#club.invitedMachines());
+		if (kept === null) return own;
+		const warning = `warning: other members have left, so this node may have the last copy of ${kept.what}`;
+		return [...own, warning, this.#soleCopies.clubRemedy];
+	}
+
+	/** A node without peers has no member events to log, so it defers the update until its state is read. */
+	#onTimer(): void {
+		const { links_opened: opened, links_closed: closed } = this.#node.recorder.messageLog.counts;
+		this.#isStale = this.#node.linkCount() === 0 && opened + closed === this.#linkChanges;
+		this.#linkChanges = opened + closed;
+		if (!this.#isStale) this.#update();
+	}
+
+	#update(): void {
+		this.#isStale = false;
+		const view = this.#club.observe();
+		if (view === null) return;
+		this.#members.update(view.machines);
+		this.#club.report(view);
+		if (this.#hasLoggedDistantWork || this.#config.workers === 0) return;
+		const distant = distantWork(view.shared, this.#config);
+		if (distant === null) return;
+		this.#hasLoggedDistantWork = true;
+		const hint = "to search together, all nodes need the same --from and --to, or the same invitation";
+		this.#node.recorder.write("range-apart", { from: this.#config.from, others: distant, hint });
+	}
+}
