@@ -15,12 +15,8 @@ const files = typeScriptFiles(src);
 const read = (file: string): string => readFileSync(join(src, file), "utf8");
 const topFolderOf = (file: string): string => file.split("/")[0]!;
 
-/** The folder whose rules apply to a file. The handlers of an owner's commands use the whole daemon. */
-function folderOf(file: string): string {
-	const subfolder = file.split("/", 2).join("/");
-	const hasOwnRules = subfolder in ALLOWED_IMPORTS && !file.startsWith("daemon/commands/");
-	return hasOwnRules ? subfolder : topFolderOf(file);
-}
+/** The folder whose rules apply to a file. The state machine in search/core has more imports than the search. */
+const folderOf = (file: string): string => (file.startsWith("search/core/") ? "search/core" : topFolderOf(file));
 
 /** The target is another file below src, "node:", "package", or the pure package "valibot". */
 function importsOf(file: string): Import[] {
@@ -32,166 +28,54 @@ function importsOf(file: string): Import[] {
 
 const imports = files.flatMap(importsOf);
 
-/**
- * The folders from which each folder may import, besides itself. Protocol and net do not import
- * from each other, nor from the engine: `daemon` and the folders above it connect them.
- */
-const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-	common: ["valibot"],
-	platform: ["common", "node:"],
-	build: ["common", "platform", "engine", "node:"],
-	kernels: ["platform", "engine", "node:", "package"],
-	protocol: ["common"],
-	search: ["common", "protocol"],
-	peer: ["common", "protocol", "net", "node:"],
-	"search/core": ["common", "protocol", "peer", "search"],
-	simulation: ["common", "protocol", "search", "search/core"],
-	net: ["common", "platform", "node:", "package"],
-	engine: ["common", "platform", "node:", "package"],
-	storage: ["common", "platform", "protocol", "search", "node:"],
-	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],
-	http: ["common", "platform", "daemon/logging", "daemon/state", "node:", "package"],
-	options: ["common", "platform", "engine", "net", "search", "node:"],
-	control: ["common", "platform", "options", "daemon/state", "storage", "node:"],
-	"daemon/logging": ["common", "platform", "engine", "net", "search/core", "peer", "protocol", "node:", "package"],
-	respond: ["common", "platform", "protocol", "daemon/logging", "node:", "package"],
-	"daemon/compute": [
-		"common",
-		"platform",
-		"options",
-		"engine",
-		"gimps",
-		"search/core",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"storage",
-		"node:",
-	],
-	"daemon/state": [
-		"common",
-		"options",
-		"engine",
-		"gimps",
-		"daemon/compute",
-		"search/core",
-		"peer",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"storage",
-		"node:",
-	],
-	daemon: [
-		"common",
-		"platform",
-		"options",
-		"control",
-		"engine",
-		"gimps",
-		"http",
-		"daemon/state",
-		"daemon/compute",
-		"net",
-		"search/core",
-		"peer",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"storage",
-		"respond",
-		"node:",
-		"package",
-	],
-	library: [
-		"common",
-		"platform",
-		"options",
-		"daemon",
-		"engine",
-		"daemon/state",
-		"search/core",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"simulation",
-		"node:",
-		"package",
-	],
-	cluster: [
-		"common",
-		"platform",
-		"daemon/compute",
-		"options",
-		"http",
-		"daemon/logging",
-		"respond",
-		"engine",
-		"peer",
-		"storage",
-		"node:",
-	],
-	teaching: [
-		"cluster",
-		"peer",
-		"common",
-		"platform",
-		"options",
-		"engine",
-		"http",
-		"daemon/state",
-		"daemon/compute",
-		"net",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"simulation",
-		"storage",
-		"respond",
-		"node:",
-		"package",
-	],
-	web: [
-		"cluster",
-		"daemon/logging",
-		"peer",
-		"common",
-		"engine",
-		"http",
-		"daemon/state",
-		"search/core",
-		"protocol",
-		"search",
-		"simulation",
-		"teaching",
-		"respond",
-		"node:",
-		"package",
-	],
-	cli: [
-		"cluster",
-		"peer",
-		"common",
-		"platform",
-		"options",
-		"control",
-		"daemon",
-		"engine",
-		"gimps",
-		"http",
-		"daemon/state",
-		"daemon/compute",
-		"net",
-		"protocol",
-		"daemon/logging",
-		"search",
-		"storage",
-		"teaching",
-		"node:",
-		"package",
-	],
+/** The parts of the source, their folders, and the folders from which each may import. */
+const PARTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+	Programs: {
+		cli: "daemon cluster teaching options control status http gimps engine storage search peer protocol net",
+		web: "teaching cluster status http respond engine simulation search/core search peer protocol",
+		library: "daemon options status engine simulation search protocol",
+		teaching: "cluster options status http respond simulation search peer protocol net",
+		cluster: "options control http respond engine storage peer",
+		daemon: "options control status http respond gimps engine storage search/core search peer protocol net",
+	},
+	Interfaces: {
+		control: "options status engine storage",
+		options: "search net",
+		http: "status",
+		respond: "status protocol",
+		status: "",
+	},
+	"The arithmetic": { gimps: "engine storage search", kernels: "engine", engine: "" },
+	"The search": {
+		storage: "search protocol",
+		simulation: "search/core search protocol",
+		"search/core": "search peer protocol",
+		search: "protocol",
+	},
+	"The peer": { peer: "protocol net", protocol: "", net: "" },
+	Support: { build: "engine", platform: "", common: "valibot" },
+};
+/** The same for the features of the daemon. The files at its top connect them, and no feature imports those. */
+const DAEMON_FEATURES: Readonly<Record<string, string>> = {
+	commands: "club compute logging",
+	state: "club compute peers logging",
+	club: "compute peers logging",
+	compute: "logging",
+	peers: "logging",
+	logging: "",
 };
 const PURE = ["common", "search", "protocol", "search/core", "simulation"];
+const WITHOUT_PACKAGES = ["platform", "build", "peer", "storage", "options", "control", "cluster"];
+
+const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
+	Object.values(PARTS).flatMap((part) => Object.entries(part).map(([folder, names]) => [folder, names.split(" ")])),
+);
+
+/** What a folder may import without naming it in PARTS. */
+function basicsOf(folder: string): string[] {
+	if (PURE.includes(folder) || folder === "status") return ["common"];
+	return ["common", "platform", "node:", ...(WITHOUT_PACKAGES.includes(folder) ? [] : ["package"])];
+}
 
 /** Any folder may import a limits.ts, because options take their defaults from these constants. */
 const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");
@@ -223,7 +107,7 @@ describe("each folder uses only those below it", () => {
 	});
 
 	it.each([...new Set(files.map(folderOf))])("%s", (folder) => {
-		const allowed = [folder, ...ALLOWED_IMPORTS[folder]!];
+		const allowed = [folder, ...ALLOWED_IMPORTS[folder]!, ...basicsOf(folder)];
 		const found = imports.filter(
 			({ file, target }) => folderOf(file) === folder && !allowed.includes(folderOf(target)),
 		);
@@ -231,40 +115,52 @@ describe("each folder uses only those below it", () => {
 	});
 });
 
-describe("the diagram in docs/design/architecture.md", () => {
-	const ruled = Object.keys(ALLOWED_IMPORTS);
-	const drawn = ruled.filter((folder) => !folder.includes("/") && !["common", "platform"].includes(folder));
-	const usedBy = (folder: string): string[] => {
-		const allowed = ruled.filter((each) => topFolderOf(each) === folder).flatMap((each) => ALLOWED_IMPORTS[each]!);
-		return drawn.filter((other) => other !== folder && allowed.map(topFolderOf).includes(other));
-	};
-	const below = (folder: string): string[] => usedBy(folder).flatMap((other) => [other, ...below(other)]);
+describe("the daemon", () => {
+	const featureOf = (file: string): string | undefined => /^daemon\/(\w+)\//.exec(file)?.[1];
+	const inward = imports.filter(({ target }) => topFolderOf(target) === "daemon");
 
-	/** Leaves out the arrows that a longer path implies (transitive reduction). */
-	function arrowsFrom(folder: string): string[] {
-		const implied = usedBy(folder).flatMap(below);
-		return usedBy(folder).filter((other) => !implied.includes(other));
-	}
+	it.each([...new Set(files.flatMap((file) => featureOf(file) ?? []))])(
+		"%s uses only the features below it",
+		(name) => {
+			const allowed = [name, ...DAEMON_FEATURES[name]!.split(" ")];
+			const own = inward.filter(({ file }) => featureOf(file) === name);
+			expect(own.filter(({ target }) => !allowed.includes(featureOf(target) ?? target))).toEqual([]);
+		},
+	);
 
-	it.each(drawn)("has no arrow from %s without an import", (folder) => {
-		const used = imports.filter(({ file }) => topFolderOf(file) === folder).map(({ target }) => topFolderOf(target));
-		expect(used).toEqual(expect.arrayContaining(arrowsFrom(folder)));
+	it("enters the club through one file", () => {
+		const entered = inward.filter(({ file, target }) => featureOf(target) === "club" && featureOf(file) !== "club");
+		expect([...new Set(entered.map(({ target }) => target))]).toEqual(["daemon/club/membership.ts"]);
+	});
+});
+
+describe("the map in the manual", () => {
+	const folders = [...new Set(files.map(topFolderOf))].toSorted();
+	const readPage = (page: string): string => readFileSync(join(src, "../docs", page), "utf8");
+	const quotedIn = (text: string): string[] => Array.from(text.matchAll(/`([\w-]+)`/g), ([, name]) => name!);
+
+	it.each(Object.keys(PARTS))("lists the folders of the part %s", (part) => {
+		const section = readPage("design/architecture.md")
+			.split(`**${part}**`)[1]!
+			.split(/\| \*\*|\r?\n\r?\n/)[0]!;
+		const listed = section.split("\n").flatMap((row, index) => quotedIn(row.split("|")[index === 0 ? 1 : 2] ?? ""));
+		expect(listed.toSorted()).toEqual([...new Set(Object.keys(PARTS[part]!).map(topFolderOf))].toSorted());
 	});
 
-	// After changing ALLOWED_IMPORTS, run `npx vitest run test/imports.test.ts --update`.
-	it("is generated from the allowed imports", async () => {
-		const page = join(src, "../docs/design/architecture.md");
-		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
-		const diagram = [
-			"flowchart TD",
-			'  subgraph part ["The peer"]\n    peer; protocol; net\n  end',
-			...importers.map((folder) => `  ${folder} --> ${arrowsFrom(folder).join(" & ")}`),
-			"  classDef pure fill:#dde,color:#000",
-			`  class ${PURE.filter((folder) => drawn.includes(folder)).join()} pure`,
-		].join("\n");
-		const text = readFileSync(page, "utf8").replaceAll("\r\n", "\n");
-		expect(text).toContain("flowchart TD");
-		await expect(text.replace(/flowchart TD[^`]*/, `${diagram}\n`)).toMatchFileSnapshot(page);
+	it("has a part import only from the parts after it", () => {
+		const rankOf = (folder: string): number => Object.values(PARTS).findIndex((part) => folder in part);
+		const upward = Object.entries(ALLOWED_IMPORTS).flatMap(([folder, used]) =>
+			used.filter((other) => rankOf(other) !== -1 && rankOf(other) < rankOf(folder)).map((other) => [folder, other]),
+		);
+		expect(upward).toEqual([["build", "engine"]]);
+	});
+
+	it("has a test command for every folder and every test file", () => {
+		const areas = [...readPage("CONTRIBUTING.md").matchAll(/^\|(.*)\| `npm run test:all -- ([a-z\d/ -]+)` \|/gm)];
+		expect(areas.flatMap(([, names]) => quotedIn(names!)).toSorted()).toEqual(folders);
+		const filters = areas.flatMap(([, , words]) => words!.split(" "));
+		const tests = typeScriptFiles(join(src, "../test")).filter((file) => file.endsWith(".test.ts"));
+		expect(tests.filter((file) => !filters.some((filter) => `test/${file}`.includes(filter)))).toEqual([]);
 	});
 });
 
@@ -283,9 +179,7 @@ it("no files import each other in a circle, not even for types", () => {
 
 describe("the protocol and the search are pure", () => {
 	it.each(
-		files.filter(
-			(file) => PURE.includes(folderOf(file)) || /^(peer\/(driver|write-queue)|daemon\/respond\/python)/.test(file),
-		),
+		files.filter((file) => PURE.includes(folderOf(file)) || /^(peer\/(driver|write-queue)|respond\/python)/.test(file)),
 	)("%s has no clock, randomness, timer or process", (file) => {
 		const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
 		expect(code).not.toMatch(
