@@ -6,7 +6,7 @@ import type { NodeState } from "../../status/node-state.ts";
 import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
-import type { ClusterConditions } from "../../cluster/conditions.ts";
+import type { ClusterConditions } from "../../cluster/network-conditions.ts";
 import { defaultName } from "../../common/node-names.ts";
 import { type AssignmentView, clusterPicture, type ClusterView, type Member, summary } from "./cluster-picture.ts";
 import { EventLog } from "./event-log.ts";

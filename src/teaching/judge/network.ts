@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LogEntry, MessageEntry } from "../../status/observations.ts";
 import { createPortAllocator } from "../../platform/free-ports.ts";
 import { CommandError } from "../../platform/shutdown.ts";
-import { nodesCutOffFrom } from "../../cluster/conditions.ts";
+import { nodesCutOffFrom } from "../../cluster/network-conditions.ts";
 import { type Program, Programs } from "../classroom/programs.ts";
 import { initialPeers } from "../../cluster/topology.ts";
 import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
