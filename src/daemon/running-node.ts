@@ -11,7 +11,7 @@ import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "./compute/prime-alert.ts";
 import { RecentEvents } from "./logging/recent-events.ts";
 import { LEASE_TIMING, type LeaseOptions } from "../storage/folder-lease.ts";
-import { loadRespondFile } from "./optional-parts.ts";
+import { loadRespondFile } from "./lazy-imports.ts";
 import { startInOwnFolder } from "./shared-home.ts";
 
 /**

@@ -13,18 +13,17 @@ import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } f
 /**
  * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not
  * trusted yet. "wrong": rejected because of a false result. "forked": rejected because the key signed two different
- * versions of its journal (its append-only log of results).
+ * versions of its journal (its append-only log of results). Keys are listed in this order.
  */
-const STANDINGS = ["own", "known", "stranger", "wrong", "forked"] as const;
-export type Standing = (typeof STANDINGS)[number];
-/** The API's name for each level of trust, in the order in which keys are listed. */
 export const STANDING_OF_TRUST = {
 	own: "own",
 	forked: "forked",
 	rejected: "wrong",
 	untrusted: "stranger",
 	trusted: "known",
-} as const satisfies Record<string, Standing>;
+} as const;
+const STANDINGS = Object.values(STANDING_OF_TRUST);
+export type Standing = (typeof STANDINGS)[number];
 
 /**
  * How many exponents have each kind of result. `count` is one number, or a list with a number for each column of
@@ -282,7 +281,7 @@ const SEARCH_STATE = s.object({
 	keys_at_work: s.number(),
 	cells_leased: s.number(),
 	cells_held: s.number(),
-	/** The number of other keys at each trust level (see STANDINGS). */
+	/** The number of other keys at each trust level (see STANDING_OF_TRUST). */
 	keys: s.object({ known: s.number(), stranger: s.number(), wrong: s.number(), forked: s.number() }),
 	/**
 	 * Counts of the exponents in the range for which the imported GIMPS lists have a factor, a test result, or the bounds

@@ -5,25 +5,13 @@ import { attempt } from "../../common/attempt.ts";
 import { exportedListPath, readExported } from "../../gimps/exported-list.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 
-export class ClubResults {
-	readonly #database: NodeDatabase;
-	readonly #folder: string;
-	/** The cached number of exported exponents, and the size of the export list file when they were counted. */
-	#exported = { bytes: 0, count: 0 };
-
-	constructor(database: NodeDatabase, folder: string) {
-		this.#database = database;
-		this.#folder = folder;
-	}
-
-	/** How many exponents have a result that has not been exported from this node's folder. */
-	get unreported(): number {
-		return Math.max(0, this.#database.summaries.resultCount - this.#exportedCount());
-	}
-
-	#exportedCount(): number {
-		const bytes = attempt(() => statSync(exportedListPath(this.#folder)).size, 0);
-		if (bytes !== this.#exported.bytes) this.#exported = { bytes, count: readExported(this.#folder).size };
-		return this.#exported.count;
-	}
+/** Returns a function that counts the exponents whose result has not been exported from the node's folder. */
+export function unreportedCounter(database: NodeDatabase, folder: string): () => number {
+	// The list of exported exponents is read again only if its size has changed.
+	let exported = { bytes: 0, count: 0 };
+	return () => {
+		const bytes = attempt(() => statSync(exportedListPath(folder)).size, 0);
+		if (bytes !== exported.bytes) exported = { bytes, count: readExported(folder).size };
+		return Math.max(0, database.summaries.resultCount - exported.count);
+	};
 }

@@ -78,10 +78,7 @@ export class Club {
 		this.#ownStatus = ownStatus;
 	}
 
-	/**
-	 * Whether the node is in a club (a private search), which always has a network key. Only club members are expected to
-	 * search the same range.
-	 */
+	/** A club always has a network key. Only its members are expected to search the same range. */
 	get #isClub(): boolean {
 		return this.#config["network-key"] !== null;
 	}

@@ -5,7 +5,7 @@ import type { NodeConfig } from "../../options/options.ts";
 import type { LinkStatus } from "../../protocol/status.ts";
 import type { ClubState, MemberState, SearchState } from "../../status/node-state.ts";
 import type { Member } from "../peers/labels.ts";
-import { ClubResults } from "./club-results.ts";
+import { unreportedCounter } from "./club-results.ts";
 import { Club, type ClubDependencies } from "./club.ts";
 import { distantWork } from "./distant-work.ts";
 import { MemberList } from "./member-list.ts";
@@ -35,7 +35,7 @@ export class Membership {
 	readonly #ownStatus: OwnStatus;
 	readonly #club: Club;
 	readonly #members: MemberList;
-	readonly #results: ClubResults;
+	readonly #countUnreported: () => number;
 	readonly #soleCopies: SoleCopies;
 	readonly #takeOver: TakeOver;
 	#timer: NodeJS.Timeout | undefined;
@@ -50,8 +50,8 @@ export class Membership {
 		this.#ownStatus = new OwnStatus(config, node);
 		this.#club = new Club(config, node, this.#ownStatus);
 		this.#members = new MemberList(node.labels, node.recorder.write);
-		this.#results = new ClubResults(node.database, node.folder);
-		this.#soleCopies = new SoleCopies(node, this.#results);
+		this.#countUnreported = unreportedCounter(node.database, node.folder);
+		this.#soleCopies = new SoleCopies(node, this.#countUnreported);
 		this.#takeOver = new TakeOver(config, node);
 	}
 
@@ -82,7 +82,7 @@ export class Membership {
 			machines: view?.machines ?? [],
 			warnings: view === null ? [] : this.#club.warnings(view),
 			distantWork: view !== null && wasApart ? distantWork(view.shared, this.#config) : null,
-			unreported: this.#results.unreported,
+			unreported: this.#countUnreported(),
 		};
 	}
 

@@ -12,7 +12,6 @@ import { MAX_BATCHES_PER_WANT } from "../../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../../search/record.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 import type { PeerMemory } from "../peers/peer-memory.ts";
-import type { ClubResults } from "./club-results.ts";
 import type { Machine } from "./roster.ts";
 
 const MAX_NAMED = 10;
@@ -37,11 +36,11 @@ export interface Undelivered {
 
 export class SoleCopies {
 	readonly #node: SoleCopiesDependencies;
-	readonly #clubResults: ClubResults;
+	readonly #countUnreported: () => number;
 
-	constructor(node: SoleCopiesDependencies, clubResults: ClubResults) {
+	constructor(node: SoleCopiesDependencies, countUnreported: () => number) {
 		this.#node = node;
-		this.#clubResults = clubResults;
+		this.#countUnreported = countUnreported;
 	}
 
 	get remedy(): string {
@@ -88,7 +87,7 @@ export class SoleCopies {
 		const unexported = await proofs.unexported();
 		const unsent = new Set(await proofs.unsent());
 		const keptProofs = unexported.filter((exponent) => !unsent.has(exponent) && !isKeptElsewhere(exponent));
-		return summarize(isAlone ? this.#clubResults.unreported : 0, ["all that were not exported"], keptProofs);
+		return summarize(isAlone ? this.#countUnreported() : 0, ["all that were not exported"], keptProofs);
 	}
 
 	/**

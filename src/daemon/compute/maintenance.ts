@@ -15,46 +15,35 @@ interface Dependencies {
 	readonly isStorageFailing: () => boolean;
 }
 
-export class Maintenance {
-	readonly #dependencies: Dependencies;
-	#timers: NodeJS.Timeout[] = [];
-
-	constructor(dependencies: Dependencies) {
-		this.#dependencies = dependencies;
-	}
-
-	start(): void {
-		const { now, computation, recorder } = this.#dependencies;
-		const sampleSpeed = (): void => recorder.searchRate.sample(now(), computation.workDone());
-		sampleSpeed();
+export function createMaintenance(dependencies: Dependencies): { start(): void; stop(): void } {
+	const { now, computation, recorder } = dependencies;
+	const sampleSpeed = (): void => recorder.searchRate.sample(now(), computation.workDone());
+	const timers: NodeJS.Timeout[] = [];
+	const start = (): void => {
 		const logProgress = createProgressLog(recorder, now());
-		this.#timers = [
-			setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
-			setInterval(() => this.#maintain(logProgress), MAINTENANCE_INTERVAL_MS).unref(),
-		];
-	}
+		sampleSpeed();
+		timers.push(setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref());
+		timers.push(setInterval(() => maintain(dependencies, logProgress), MAINTENANCE_INTERVAL_MS).unref());
+	};
+	return { start, stop: () => timers.forEach(clearInterval) };
+}
 
-	stop(): void {
-		this.#timers.forEach(clearInterval);
+function maintain(dependencies: Dependencies, logProgress: ReturnType<typeof createProgressLog>): void {
+	const { now, core, computation, recorder, isStorageFailing } = dependencies;
+	const { engines, tests, proofs, workDone, cpuSeconds } = computation;
+	// After a grace period, delete the saves of finished tests and of resolved exponents. The save files of double
+	// checks that will resume are kept.
+	for (const engine of engines) {
+		engine
+			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
+			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	}
-
-	#maintain(logProgress: ReturnType<typeof createProgressLog>): void {
-		const { now, core, computation, recorder, isStorageFailing } = this.#dependencies;
-		const { engines, tests, proofs, workDone, cpuSeconds } = computation;
-		// After a grace period, delete the saves of finished tests and of resolved exponents. The save files of double
-		// checks that will resume are kept.
-		for (const engine of engines) {
-			engine
-				.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
-				.catch((error: Error) => recorder.write("engine", { engine: error.message }));
-		}
-		if (core.unpublishedRecords === 0 && !isStorageFailing()) {
-			void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
-		}
-		const work = { testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds: cpuSeconds() };
-		logProgress({ now: now(), above: core.status().searchedAbove, testing: tests.running(), ...work });
-		for (const { exponent, done, to_go } of proofs.running()) {
-			recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
-		}
+	if (core.unpublishedRecords === 0 && !isStorageFailing()) {
+		void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
+	}
+	const work = { testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds: cpuSeconds() };
+	logProgress({ now: now(), above: core.status().searchedAbove, testing: tests.running(), ...work });
+	for (const { exponent, done, to_go } of proofs.running()) {
+		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
 	}
 }
