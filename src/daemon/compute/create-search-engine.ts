@@ -4,7 +4,7 @@ import { createEngine } from "../../engine/create-engine.ts";
 import type { Emit } from "../logging/events.ts";
 import type { ProgramEngineOptions } from "./cards/program-engine.ts";
 import type { SearchEngine } from "./search-engine.ts";
-import { withTinyTests } from "./tiny-tests.ts";
+import { withTinyTests } from "./small-tests.ts";
 
 /**
  * Creates the search engine. If `signal` aborts during startup, an idle engine is returned so that the node can stop

@@ -1,6 +1,6 @@
 // The smallest exponents are tested without the engine, which here is one that never answers.
 import { expect, test } from "vitest";
-import { withTinyTests } from "../../../src/daemon/compute/tiny-tests.ts";
+import { withTinyTests } from "../../../src/daemon/compute/small-tests.ts";
 import { FakeEngine } from "../../engine/fake-engine.ts";
 
 function start() {
