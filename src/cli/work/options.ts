@@ -19,6 +19,7 @@ export const WORK_OPTIONS = {
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,
+		throttle: SHARED_OPTIONS.throttle,
 		"exit-when-done": flagOption("exit when no assignments are left, instead of waiting for more"),
 	}),
 	...PROOF_OPTIONS,

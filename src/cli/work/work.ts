@@ -86,8 +86,8 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
 	const progress = workProgress({ workers: config.workers, stream: process.stderr });
 	const credit = creditFor(config, progress.log);
-	const { workers, threads, nice, memory } = config;
-	const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
+	const { workers, threads, nice, throttle, memory } = config;
+	const settings = { workers, threads, nice, throttle, ...(memory === null ? {} : { memoryMib: memory }) };
 	const problems: Problems = { unsaved: undefined, failures: new Map(), waitingForDisk: new Set() };
 	const onLog: OnWarning = (line, kind) => {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;

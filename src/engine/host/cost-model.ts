@@ -19,12 +19,14 @@ export class CostModel {
 	/** Measured milliseconds per unit of squaringCost(), by octave: floor(log2(p)). */
 	readonly #rates = new Map<number, number>();
 	readonly #measure: ((exponent: number) => number) | undefined;
+	readonly #defaultRate: number;
 
 	/**
 	 * `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents that are far from
-	 * all known measurements.
+	 * all known measurements. `slowdown` multiplies the typical machine's time, until something has been measured.
 	 */
-	constructor(measure?: (exponent: number) => number) {
+	constructor({ measure, slowdown = 1 }: { measure?: (exponent: number) => number; slowdown?: number } = {}) {
+		this.#defaultRate = (slowdown * DEFAULT_MS_AT_A_MILLION) / squaringCost(1_000_000);
 		this.#measure = measure;
 	}
 
@@ -62,7 +64,7 @@ export class CostModel {
 			this.#learn(exponent, this.#measure(exponent));
 			return this.msPerIteration(exponent);
 		}
-		return (this.#rates.get(nearest) ?? DEFAULT_MS_AT_A_MILLION / squaringCost(1_000_000)) * squaringCost(exponent);
+		return (this.#rates.get(nearest) ?? this.#defaultRate) * squaringCost(exponent);
 	}
 
 	testSeconds(exponent: number): number {

@@ -33,7 +33,7 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	await plans.read();
 	const memory = { memoryBytes, maxMemoryBytes, slotShare };
 	const squarers = new SquarerSource({ threads, kernels, isNamed, ...memory, plans, onRefused: onLog });
-	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
+	const costs = new CostModel({ measure: (exponent) => squarers.msPerIteration(exponent) });
 	const loadKernel = () => loadFactorKernel({ choice: allowsNative ? choice : "wasm-fma-256", fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
 	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels) : undefined;

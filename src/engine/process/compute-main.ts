@@ -5,16 +5,13 @@
 import { NORMAL_PRIORITY, suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import { addFence } from "../../platform/write-fence.ts";
 import { EngineError } from "../engine.ts";
-import { cpuSeconds } from "../host/machine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 import { createOrderRunner, type OrderRunner } from "./order-runner.ts";
 import { Tasks } from "./tasks.ts";
-
-const THROTTLE_INTERVAL_MS = 50;
-const MAX_THROTTLE_PAUSE_MS = 1_000;
+import { startThrottling } from "./throttle.ts";
 
 const tasks = new Tasks();
 let runner: Promise<OrderRunner> | undefined;
@@ -66,23 +63,9 @@ async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));
 	const capabilities = await findCapabilities(settings, (line, kind) => send({ type: "log", line, kind }));
 	trySetPriority(settings.nice);
-	if (settings.throttle < 100) startThrottling(settings);
+	const slowdown = startThrottling(settings, () => running !== undefined);
 	send({ type: "ready", ...capabilities.report });
-	return createOrderRunner(settings, capabilities, tasks, send);
-}
-
-/**
- * Implements the option `throttle`: blocks this thread for a part of the time to keep the processor cool. Messages wait
- * meanwhile.
- */
-function startThrottling({ throttle, threads }: ComputeSettings): void {
-	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
-	let lastCpuSeconds = cpuSeconds();
-	setInterval(() => {
-		const workedMs = (1_000 * (cpuSeconds() - lastCpuSeconds)) / threads;
-		Atomics.wait(neverNotified, 0, 0, Math.min(workedMs * (100 / throttle - 1), MAX_THROTTLE_PAUSE_MS));
-		lastCpuSeconds = cpuSeconds();
-	}, THROTTLE_INTERVAL_MS).unref();
+	return createOrderRunner(settings, capabilities, tasks, send, slowdown);
 }
 
 function abort(id: number): void {

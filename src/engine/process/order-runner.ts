@@ -24,10 +24,11 @@ import type { Task, Tasks } from "./tasks.ts";
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
-	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, throttle, nice, workers }: ComputeSettings,
+	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, nice, workers }: ComputeSettings,
 	{ squarers, factoring, costs, lanes }: Capabilities,
 	tasks: Tasks,
 	send: (report: Report) => void,
+	slowdown: TestContext["slowdown"],
 ): OrderRunner {
 	let unreportedSquarings = 0;
 	let reportedCpuSeconds = 0;
@@ -110,8 +111,6 @@ export function createOrderRunner(
 	}
 
 	function contextFor({ id, abort }: Task): TestContext {
-		// Adds the pauses of the option `throttle` to a time that was measured without them.
-		const throttled = (time: number): number => (time * 100) / throttle;
 		return {
 			dataDir,
 			saveIntervalMs,
@@ -120,10 +119,11 @@ export function createOrderRunner(
 			signal: abort.signal,
 			squarers,
 			factoring,
+			slowdown,
 			onProgress: (measured) => {
 				costs.recordProgress(measured);
 				const progress =
-					measured.kind === "TF" ? measured : { ...measured, msPerIteration: throttled(measured.msPerIteration) };
+					measured.kind === "TF" ? measured : { ...measured, msPerIteration: measured.msPerIteration * slowdown() };
 				sendWithUsage({ type: "progress", id, progress });
 			},
 			onStep: (progress) => sendWithUsage({ type: "step", id, progress }),
@@ -132,15 +132,14 @@ export function createOrderRunner(
 				if (line !== undefined) send({ type: "log", line });
 			},
 			onStageTwo: () => send({ type: "stage-two", id }),
-			onOverall: (overall) =>
-				sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
+			onOverall: (progress) => sendWithUsage({ type: "overall", id, progress }),
 			onSquarings: (count) => void (unreportedSquarings += count),
 			onWarning: (line, kind) => send({ type: "log", line, kind }),
 		};
 	}
 
 	function finish(task: Task, report: Report): void {
-		if (report.type === "result") costs.recordResult(report.result, throttle / 100);
+		if (report.type === "result") costs.recordResult(report.result, 1 / slowdown());
 		tasks.remove(task);
 		// Add a checksum to results that lack one. A result derived from a residue keeps the checksum that it was created
 		// with.

@@ -46,6 +46,11 @@ export interface TestOrder extends TestRequest {
 
 export interface TestContext extends FactoringContext {
 	readonly onOverall?: (progress: OverallProgress) => void;
+	/**
+	 * The factor by which the option `throttle` prolongs the work. Times per squaring and the cost model exclude its
+	 * pauses, but a reported time to go includes them.
+	 */
+	readonly slowdown: () => number;
 }
 
 /** Smaller exponents are tested within seconds, so this class does not report their overall progress. */
@@ -362,7 +367,7 @@ export class ExponentTest {
 			exponent,
 			kind: "proof",
 			done,
-			secondsToGo: ((iterations - iteration) * msPerIteration) / 1_000,
+			secondsToGo: ((iterations - iteration) * msPerIteration * this.#context.slowdown()) / 1_000,
 		});
 	};
 
@@ -382,7 +387,9 @@ function createEstimate(order: TestOrder, kind: TestKind, context: TestContext):
 	const { factoring, squarers, onOverall } = context;
 	if (onOverall === undefined || exponent < MIN_EXPONENT_FOR_ESTIMATE) return undefined;
 	const before = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere) : [];
-	return new ProgressEstimate(exponent, [...before, [kind, factoring.costs.testSeconds(exponent)]], onOverall);
+	const stages = [...before, [kind, factoring.costs.testSeconds(exponent)] as const];
+	const expected = stages.map(([stage, seconds]) => [stage, seconds * context.slowdown()] as const);
+	return new ProgressEstimate(exponent, expected, onOverall);
 }
 
 /**

@@ -207,6 +207,7 @@ export class FaultyRuns {
 			this.#capabilities,
 			this.#tasks,
 			send,
+			() => 1,
 		);
 		await run().catch((error: unknown) => log.push(`the process dies: ${String(error)}`));
 		this.#watcher.onMoment = undefined;

@@ -14,6 +14,7 @@ import {
 	type FactorProgress,
 	type KernelReport,
 	type OverallProgress,
+	type OverallProgress,
 	type TestProgress,
 	type TestResult,
 } from "../../../src/engine/engine.ts";
@@ -448,6 +449,24 @@ describe("the pool", () => {
 		// machine.
 		const cpuMsPerIteration = (1_000 * (last.cpu - first.cpu)) / (last.iteration - first.iteration);
 		expect(ms).toBeGreaterThan(2 * cpuMsPerIteration);
+	});
+
+	it("counts the pauses once in the time to go, and expects them before its first test", async () => {
+		const pool = await startEngine({ workers: 1, throttle: 10, progressIntervalMs: PROGRESS_INTERVAL_MS });
+		const unthrottled = await startEngine({ workers: 1 });
+		expect(pool.estimateSeconds(BIG)).toBeCloseTo(10 * unthrottled.estimateSeconds(BIG));
+		const stop = new AbortController();
+		const reports: { readonly at: number; readonly done: number; readonly secondsToGo: number }[] = [];
+		const onOverall = ({ done, secondsToGo }: OverallProgress): void => {
+			reports.push({ at: performance.now() / 1_000, done, secondsToGo });
+			if (reports.length >= 5 && done - reports[0]!.done > 0.05) stop.abort(new Error("seen"));
+		};
+		await expect(pool.test(BIG, { factorFirst: false, signal: stop.signal, onOverall })).rejects.toThrow("seen");
+		// Both figures come from the same interval, so the machine's speed and load cancel out.
+		const [first, last] = [reports[0]!, reports.at(-1)!];
+		const byPace = ((last.at - first.at) * (1 - last.done)) / (last.done - first.done);
+		expect(last.secondsToGo / byPace).toBeGreaterThan(1 / 4);
+		expect(last.secondsToGo / byPace).toBeLessThan(4);
 	});
 
 	it("continues a test that is cancelled and requested again at once from where it was", async () => {

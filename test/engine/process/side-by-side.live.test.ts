@@ -49,6 +49,7 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 		kind = "LL",
 		create = createLaneSquarer,
 		dataDir = null,
+		slowdown: () => 1,
 		onSquarings,
 		onProgress,
 		onOverall = () => {},
