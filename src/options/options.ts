@@ -403,3 +403,8 @@ function kibOption(help: string, fallbackBytes: number, maxKib: number) {
 function secondsOption(help: string, fallbackMs: number) {
 	return { help, fallback: String(fallbackMs / 1_000), read: parse.seconds };
 }
+
+/** The priority of the protocol's small tests. Unlike the search, they give way to other programs only with --nice. */
+export function protocolNice({ given, nice }: Pick<NodeConfig, "given" | "nice">): number {
+	return given.has("nice") ? nice : 0;
+}

@@ -45,7 +45,7 @@ function tryLock(): boolean {
 	}
 }
 
-function isBuilding(): boolean {
+export function isBuilding(): boolean {
 	const refreshedAt = statSync(LOCK, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 	return Math.abs(Date.now() - refreshedAt) < STALE_AFTER_MS;
 }

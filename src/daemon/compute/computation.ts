@@ -1,7 +1,7 @@
 // Builds the parts of a daemon that compute, and the handlers through which its state machine (the core) uses them.
 import { join } from "node:path";
 import { sum } from "../../common/sum.ts";
-import type { NodeConfig } from "../../options/options.ts";
+import { type NodeConfig, protocolNice } from "../../options/options.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { storeRunDetails } from "../../gimps/run-details.ts";
 import { EngineAdapter } from "./engine-adapter.ts";
@@ -15,6 +15,7 @@ import type { Handlers } from "../../peer/driver.ts";
 import type { Emit } from "../logging/events.ts";
 import type { Work } from "../logging/search-rate.ts";
 import { PauseGate } from "./pause-gate.ts";
+import { SmallTests } from "./small-tests.ts";
 
 /**
  * Separate pools of compute processes for the search, for peers' claims of primes and for their proofs, so that none
@@ -22,6 +23,8 @@ import { PauseGate } from "./pause-gate.ts";
  */
 export interface Engines {
 	readonly searchEngine: SearchEngine;
+	/** Searches the exercise's range at normal priority; undefined with --nice, which applies to everything. */
+	readonly smallEngine: Engine | undefined;
 	readonly checkEngine: Engine;
 	readonly proofEngine: Engine;
 }
@@ -62,8 +65,9 @@ export interface Computation {
 export function createComputation(config: NodeConfig, dependencies: Dependencies): Computation {
 	const { core, key, folder, emit, feed, now, checkpoint } = dependencies;
 	const gate = new PauseGate();
-	const { checkEngine } = dependencies.engines;
-	const searchEngine = gate.guard(dependencies.engines.searchEngine);
+	const { checkEngine, smallEngine } = dependencies.engines;
+	const smallTests = new SmallTests(/* isLowPriority */ protocolNice(config) > 0);
+	const searchEngine = gate.guard(smallTests.forSearch(dependencies.engines.searchEngine, smallEngine));
 	const proofEngine = gate.guard(dependencies.engines.proofEngine);
 	/** Logs a failure unless the node is stopping, which makes running work fail. */
 	const logFailure: Emit = (name, facts) => {
@@ -97,7 +101,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	const tests = new EngineAdapter({
 		config,
 		searchEngine,
-		checkEngine: sharedChecks,
+		checkEngine: smallTests.forClaims(sharedChecks),
 		proofs,
 		feed,
 		isCompositeHere: (exponent) => core.isCompositeHere(exponent),

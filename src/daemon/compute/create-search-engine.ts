@@ -4,7 +4,6 @@ import { createEngine } from "../../engine/create-engine.ts";
 import type { Emit } from "../logging/events.ts";
 import type { ProgramEngineOptions } from "./cards/program-engine.ts";
 import type { SearchEngine } from "./search-engine.ts";
-import { withTinyTests } from "./small-tests.ts";
 
 /**
  * Creates the search engine. If `signal` aborts during startup, an idle engine is returned so that the node can stop
@@ -16,12 +15,12 @@ export async function createSearchEngine(
 	emit: Emit,
 	signal: AbortSignal = new AbortController().signal,
 ): Promise<SearchEngine> {
-	if (commands.length === 0) return withTinyTests(await createEngine(options));
+	if (commands.length === 0) return createEngine(options);
 	const { recognise } = await import("./cards/recognise.ts");
 	const { createProgramEngine } = await import("./cards/program-engine.ts");
 	try {
 		const programs = await Promise.all(commands.map((command) => recognise(command, signal)));
-		return withTinyTests(await createProgramEngine(options, { programs, timeoutMs, emit, signal }));
+		return await createProgramEngine(options, { programs, timeoutMs, emit, signal });
 	} catch (error) {
 		if (!signal.aborted) throw error;
 		return createEngine({ ...options, workers: 0 });

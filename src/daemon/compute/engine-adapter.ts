@@ -35,7 +35,6 @@ const MIN_SLOW_START_TEST_SECONDS = 3_600;
 
 interface SearchTest extends RunningTest {
 	readonly abort: AbortController;
-	result?: Promise<TestResult>;
 }
 
 interface Dependencies {
@@ -166,10 +165,7 @@ export class EngineAdapter {
 		let result: TestResult;
 		let proof: Proof | undefined;
 		try {
-			// Assigned before the first await, so that #testClaim() can reuse this result if a peer announces the same
-			// exponent.
-			test.result = this.#compute(test, kind, isConfirmation);
-			result = await test.result;
+			result = await this.#compute(test, kind, isConfirmation);
 			const checksum = checksumOfResult(result);
 			if ("proof" in result && result.proof !== undefined) {
 				proof = await proofs.addOwn(
@@ -290,16 +286,12 @@ export class EngineAdapter {
 	 * the node can publish like a result of its search.
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
-		const { checkEngine, searchEngine, onFailure } = this.#dependencies;
+		const { checkEngine, onFailure } = this.#dependencies;
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
-		// If the search is already running a test of this exponent, wait for its result. If that test fails or is
-		// cancelled, run a new one below.
-		const underWay = [...this.#searchTests.values()].slice(0, searchEngine.parallel);
-		const searchResult = await underWay.find((each) => each.exponent === exponent)?.result?.catch(() => undefined);
-		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
+		// Run a new test even if the search is testing this exponent, because the search may be waiting for spare CPU time.
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);
 		try {
