@@ -14,7 +14,6 @@ import {
 	type FactorProgress,
 	type KernelReport,
 	type OverallProgress,
-	type OverallProgress,
 	type TestProgress,
 	type TestResult,
 } from "../../../src/engine/engine.ts";
@@ -463,7 +462,7 @@ describe("the pool", () => {
 		};
 		await expect(pool.test(BIG, { factorFirst: false, signal: stop.signal, onOverall })).rejects.toThrow("seen");
 		// Both figures come from the same interval, so the machine's speed and load cancel out.
-		const [first, last] = [reports[0]!, reports.at(-1)!];
+		const [first, last] = [reports[0], reports.at(-1)];
 		const byPace = ((last.at - first.at) * (1 - last.done)) / (last.done - first.done);
 		expect(last.secondsToGo / byPace).toBeGreaterThan(1 / 4);
 		expect(last.secondsToGo / byPace).toBeLessThan(4);

@@ -49,7 +49,6 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 		kind = "LL",
 		create = createLaneSquarer,
 		dataDir = null,
-		slowdown: () => 1,
 		onSquarings,
 		onProgress,
 		onOverall = () => {},
@@ -71,6 +70,7 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 			onSquarings: () => onSquarings?.(tests),
 			onProgress: (progress) => onProgress?.(progress as TestProgress),
 			onOverall,
+			slowdown: () => 1,
 			onWarning: (line) => expect.unreachable(line),
 		}),
 		finish: ({ id }, report) =>

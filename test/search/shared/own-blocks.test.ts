@@ -38,6 +38,13 @@ describe("a node takes", () => {
 		expect(taken(node)[1]!.exponents).toBe(20 * workers);
 	});
 
+	it("only blocks near the lowest open exponent, whatever its key", () => {
+		for (const key of times(20, (index) => keyOf(`key ${index}`))) {
+			const node = searching({ key, from: 20_480, secondsPerTest: 0.03 });
+			expect(node.blocks).toEqual([20_480, 20_736]);
+		}
+	});
+
 	it("at most 64 blocks, counting those that it has finished within 3 s if it would be idle", () => {
 		const node = searching({ secondsPerTest: 0.01 });
 		while (node.tests.length > 0) node.finish();
