@@ -24,6 +24,8 @@ it("the metric of processor time counts seconds", async () => {
 	});
 	const available = (cpus().length * (performance.now() - startedAt)) / 1_000;
 	expect(used).toBeLessThanOrEqual(available);
+	// No processor could start a process and do these 89,000 squarings in less, so a larger unit would fail here.
+	expect(used).toBeGreaterThan(0.02);
 });
 
 it("/events sends the object of /state, and an array of the entries of /message_log", async () => {

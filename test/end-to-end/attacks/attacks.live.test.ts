@@ -163,16 +163,16 @@ describe("an attack", skipFor(skipReason), () => {
 	test("by announced addresses does not make a node connect to its own services, and does not penalise the named nodes", async (context) => {
 		const lab = await openLab(context, ["node", "attacker", "web"]);
 		lab.name("elsewhere.example", "127.0.0.1");
-		lab.name("metadata.example", "169.254.169.254");
+		lab.name("link-local.example", "169.254.7.7");
 		const node = await lab.node("node", ["--log-level", "debug"]);
 		const own = lab.program("node", webServer("127.0.0.1", 7_000));
 		const web = lab.program("web", webServer("0.0.0.0", 8_000));
 		const announced = [
 			"elsewhere.example:7000",
 			"127.0.0.1:7000",
-			"metadata.example:80",
-			"169.254.169.254:80",
-			"[64:ff9b::a9fe:a9fe]:80",
+			"link-local.example:80",
+			"169.254.7.7:80",
+			"[64:ff9b::a9fe:707]:80",
 			"web:8000",
 		];
 		const attacker = lab.program("attacker", announcer("10.77.0.1", announced));

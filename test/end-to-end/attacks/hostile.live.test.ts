@@ -10,7 +10,7 @@ import { PlainPeer } from "../../helpers/plain-peer.ts";
 import { HAS_PROC, residentBytes } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 
-const GOOD = 45_001;
+const FINDER = 45_001;
 const BAD = 45_002;
 const TRUE_LARGEST = 17;
 const MAX_MEMORY_GROWTH_BYTES = 256 * 1_024 * 1_024;
@@ -20,13 +20,12 @@ const MAX_ATTACK_MS = 3_000;
 
 const bed = new TestBed();
 let node: RunningNode;
-let good: PlainPeer;
 
 beforeAll(async () => {
 	// A long timeout, so that a busy machine does not look like an effect of the attack.
 	node = await bed.node(["--ping-every", "0.5", "--stale-after", "10"]);
-	good = await bed.peer(node, GOOD);
-	good.send("PRIME", { data: TRUE_LARGEST });
+	const finder = await bed.peer(node, FINDER);
+	finder.send("PRIME", { data: TRUE_LARGEST });
 	await until("17 is the largest", async () => (await node.state()).biggest_prime === TRUE_LARGEST);
 });
 afterAll(() => bed.close());
@@ -172,31 +171,37 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	},
 };
 
-test.for(Object.keys(attacks))("a node still answers honest peers during an attack with %s", async (name) => {
-	const before = HAS_PROC ? residentBytes(node.pid) : 0;
-	let maxBytes = before;
-	const over = new AbortController();
-	const watch = async (): Promise<void> => {
-		while (!over.signal.aborted) {
-			await good.ping();
-			expect((await fetch(`${node.url}/healthz`)).status).toBe(200);
-			if (HAS_PROC) maxBytes = Math.max(maxBytes, residentBytes(node.pid));
-		}
-	};
-	const attack = attacks[name]!().finally(() => over.abort());
-	const [attackers] = await Promise.all([attack, watch()]);
-	for (const { socket } of attackers) socket.destroy();
+test.for(Object.keys(attacks))(
+	"a node still answers honest peers during an attack with %s",
+	async (name, { onTestFinished }) => {
+		// Each case has its own honest peer, so that one lost connection fails only that case.
+		const good = await bed.peer(node, 45_100 + Object.keys(attacks).indexOf(name));
+		onTestFinished(() => good.close());
+		const before = HAS_PROC ? residentBytes(node.pid) : 0;
+		let maxBytes = before;
+		const over = new AbortController();
+		const watch = async (): Promise<void> => {
+			while (!over.signal.aborted) {
+				await good.ping();
+				expect((await fetch(`${node.url}/healthz`)).status).toBe(200);
+				if (HAS_PROC) maxBytes = Math.max(maxBytes, residentBytes(node.pid));
+			}
+		};
+		const attack = attacks[name]!().finally(() => over.abort());
+		const [attackers] = await Promise.all([attack, watch()]);
+		for (const { socket } of attackers) socket.destroy();
 
-	await good.ping();
-	const state = await node.state();
-	expect(state.biggest_prime).toEqual(TRUE_LARGEST);
-	expect(state.biggest_prime_sender).toEqual(GOOD);
-	expect(Object.keys(state.peers)).toContain(String(GOOD));
-	expect(good.isClosed).toBe(false);
-	expect(node.log.filter(({ msg, peer }) => msg === "peer evicted" && peer === GOOD)).toEqual([]);
-	expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
-	expect(maxBytes - before).toBeLessThan(MAX_MEMORY_GROWTH_BYTES);
-});
+		await good.ping();
+		const state = await node.state();
+		expect(state.biggest_prime).toEqual(TRUE_LARGEST);
+		expect(state.biggest_prime_sender).toEqual(FINDER);
+		expect(Object.keys(state.peers)).toContain(String(good.id));
+		expect(good.isClosed).toBe(false);
+		expect(node.log.filter(({ msg, peer }) => msg === "peer evicted" && peer === good.id)).toEqual([]);
+		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
+		expect(maxBytes - before).toBeLessThan(MAX_MEMORY_GROWTH_BYTES);
+	},
+);
 
 test("after all attacks a new peer can connect, and a true claim is accepted", async () => {
 	const late = await bed.peer(node, 45_003);

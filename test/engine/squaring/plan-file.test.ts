@@ -32,7 +32,7 @@ it.each(["", "null", '{"KEY":{}}', '{"KEY":[null]}'])("ignores and replaces the 
 });
 
 it.each([
-	["an unrelated comment", "src/engine/squaring/default-shape.ts", "// Predicts", "// It predicts", true],
+	["an unrelated comment", "src/engine/squaring/default-shape.ts", "\nexport ", "\n// A new comment.\nexport ", true],
 	[
 		"the default shapes",
 		"src/engine/squaring/default-shape.ts",
