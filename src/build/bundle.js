@@ -61,6 +61,7 @@ const BUNDLED_PACKAGES = [
 	"postal-mime",
 	"sucrase",
 	"valibot",
+	"yaml",
 	"yargs",
 ];
 /**

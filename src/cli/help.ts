@@ -1,6 +1,7 @@
 // The text of `gimps-node --help`: how to start a node, and the commands grouped by who needs them. yargs writes the
 // help of each command, which has all its options.
 import { COMMAND_GROUPS } from "./commands.ts";
+import { wrap } from "./terminal/text-width.ts";
 
 const NAME_COLUMNS = 18;
 const MIN_COLUMNS = 40;
@@ -23,14 +24,10 @@ export async function overviewHelp(columns: number): Promise<string> {
 	for (const [heading, loaders] of Object.entries(COMMAND_GROUPS)) {
 		let section = `${heading}:\n`;
 		for (const [name, load] of Object.entries(loaders)) {
-			const lines = wrap((await load()).summary, Math.max(columns, MIN_COLUMNS) - NAME_COLUMNS);
-			section += `${`  ${name}`.padEnd(NAME_COLUMNS)}${lines.join("\n".padEnd(1 + NAME_COLUMNS))}\n`;
+			const lines = wrap((await load()).summary, Math.max(columns, MIN_COLUMNS), `  ${name}`.padEnd(NAME_COLUMNS));
+			section += `${lines.join("\n")}\n`;
 		}
 		sections.push(section);
 	}
 	return [...sections, CLOSING].join("\n");
-}
-
-function wrap(text: string, columns: number): string[] {
-	return text.match(new RegExp(`\\S.{0,${columns - 1}}(?= |$)|\\S+`, "g")) ?? [];
 }
