@@ -23,6 +23,8 @@ export interface GossipEvents {
 		readonly forwarder: number | null;
 		readonly ttl: number;
 		readonly sent_to: readonly number[];
+		/** If the prime is new to the node but arrives after a larger one: the exponent of the largest. */
+		readonly gap_below?: number;
 	};
 	/**
 	 * The periodic summary line, with message counts since the start. `finder` is null for 2^2 - 1, which every node
@@ -138,7 +140,9 @@ export class GossipLog {
 		const sends = outputs.filter((output) => isCopyOf(prime, output));
 		const sent_to = sends.flatMap(({ to }) => to.map(({ peer }) => peer)).toSorted((a, b) => a - b);
 		const forwarder = first.type === "send" ? null : prime.msg_forwarder;
-		this.#waiting.set(sends.at(-1) ?? first, { exponent, originator, msg_id, forwarder, ttl, sent_to });
+		const gap_below = first.type === "message-received" ? first.decisions?.[0]?.gap_below : undefined;
+		const gap = gap_below === undefined ? {} : { gap_below };
+		this.#waiting.set(sends.at(-1) ?? first, { exponent, originator, msg_id, forwarder, ttl, sent_to, ...gap });
 	}
 
 	/** Applies the rate limit. A known prime above all logged so far is exempt, so that a flood cannot hide it. */

@@ -14,7 +14,7 @@ import { startInterpreter } from "./interpreter.ts";
 import { importAfresh } from "./respond-import.ts";
 import { Mounts } from "./respond-mounts.ts";
 import type { SourceFiles } from "./respond-sources.ts";
-import { recordPrinted, type UserField } from "./user-output.ts";
+import { recordNotice, recordPrinted, type UserField } from "./user-output.ts";
 import { MAX_SLOWDOWN } from "./work-clock.ts";
 
 export interface LoadedRespond extends UserRespond {
@@ -117,5 +117,7 @@ async function createPython(): Promise<Interpreter> {
 	const interpreter = await startInterpreter(print);
 	// Limit calls by wall-clock time instead of CPU time, because the node cannot answer its peers during a call.
 	const timing = { now: Date.now, readUsage: () => process.threadCpuUsage(), callClock: "real" } as const;
-	return Object.assign(new Python(interpreter, { ...timing, print }), { mounts: new Mounts(interpreter.FS) });
+	return Object.assign(new Python(interpreter, { ...timing, print, onNotice: recordNotice }), {
+		mounts: new Mounts(interpreter.FS),
+	});
 }

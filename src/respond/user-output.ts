@@ -9,14 +9,15 @@ import type { Message } from "../protocol/respond.ts";
 import type { RespondState } from "../status/observations.ts";
 
 /**
- * How many lines of the user's output are kept in each of three groups: errors, lines printed while handling a PRIME,
- * and all others. LINE_RATE also applies per group, so that printing on every PING cannot crowd out the first two
- * groups.
+ * How many lines of the user's output are kept in each group. Errors form one group. Printed lines and the node's
+ * notices form two each: those about a PRIME, and all others. LINE_RATE also applies per group, so that printing on
+ * every PING cannot crowd out the rest.
  */
 const MAX_LINES = 40;
 const LINE_RATE = { burst: 30, perSecond: 10 };
 const MAX_TEXT_LENGTH = 300;
 const MAX_NAME_LENGTH = 40;
+const MAX_NOTICE_KINDS = 64;
 
 type Line = RespondState["output"][number];
 export type UserField = readonly [name: string, value: string];
@@ -37,7 +38,11 @@ export class UserOutput {
 	 * Returns the fields that the user's function has stored. They are formatted only when the node's state is requested.
 	 */
 	readFields: () => readonly UserField[] = () => [];
-	readonly #groups = new Map<"error" | "prime" | "other", Group>();
+	/** Called for the first notice of each kind. */
+	onNewNotice: (text: string) => void = () => {};
+	readonly #groups = new Map<string, Group>();
+	/** The notices about this version of the file, without their numbers. */
+	readonly #noticeKinds = new Set<string>();
 	#sequence = 0;
 
 	/** Runs the user's code, and records what it prints. `message` is null while a file loads or a routine runs. */
@@ -47,8 +52,21 @@ export class UserOutput {
 	}
 
 	add(text: string, isError: boolean, message: Message | null): void {
+		this.#add(isError ? "error" : "printed", text, message);
+	}
+
+	/** Records that the node has refused or changed something that the user's code asked for. */
+	addNotice(text: string, message: Message | null): void {
+		this.#add("notice", text, message);
+		const kind = text.replaceAll(/\d+(, \d+)*/g, "");
+		if (this.#noticeKinds.has(kind) || this.#noticeKinds.size >= MAX_NOTICE_KINDS) return;
+		this.#noticeKinds.add(kind);
+		this.onNewNotice(shorten(text, MAX_TEXT_LENGTH));
+	}
+
+	#add(kind: "error" | "printed" | "notice", text: string, message: Message | null): void {
 		const now = performance.now();
-		const name = isError ? "error" : message?.msg_type === "PRIME" ? "prime" : "other";
+		const name = kind !== "error" && message?.msg_type === "PRIME" ? `${kind} on PRIME` : kind;
 		const group = this.#groups.get(name) ?? { lines: [], rate: new TokenBucket(now, LINE_RATE), omitted: 0 };
 		this.#groups.set(name, group);
 		group.omitted = group.rate.take(now) ? 0 : group.omitted + 1;
@@ -61,7 +79,8 @@ export class UserOutput {
 				group.omitted === 0
 					? stripVTControlCharacters(shorten(text, MAX_TEXT_LENGTH))
 					: `(too much output: ${plural(group.omitted, "line")} omitted)`,
-			is_error: isError,
+			is_error: kind === "error",
+			...(kind === "notice" && { is_notice: true }),
 			message: message && {
 				msg_type: message.msg_type,
 				msg_id: message.msg_id,
@@ -78,6 +97,7 @@ export class UserOutput {
 	 * which began at `startedAt`.
 	 */
 	discardOldVersion(startedAt: number): void {
+		this.#noticeKinds.clear();
 		for (const group of this.#groups.values()) {
 			group.lines = group.lines.filter(({ timestamp, message }) => timestamp >= startedAt && message === null);
 			group.omitted = 0;
@@ -99,6 +119,12 @@ export class UserOutput {
 export function recordPrinted(text: string, isError: boolean): void {
 	const call = currentCall.getStore();
 	call?.output.add(text, isError, call.message);
+}
+
+/** Records a notice for the node whose user code is running, if there is one. */
+export function recordNotice(text: string): void {
+	const call = currentCall.getStore();
+	call?.output.addNotice(text, call.message);
 }
 
 /** Makes the console also record what the user's code prints. The console's own output does not change. */

@@ -1,7 +1,12 @@
 // Parses the entries of a node's message log for the dashboard. The node may be a user's own program, so any input is
 // accepted: missing fields get defaults, and nothing throws.
+import * as s from "../common/lenient.ts";
 import { fieldsOf, numberOf, textOf } from "../common/loose-json.ts";
+import { DECISION } from "./observations.ts";
 
+const DECISION_LIST = s.list(DECISION);
+
+export type ShownDecision = s.Parsed<typeof DECISION>;
 export type Message = ReturnType<typeof readMessage>;
 /** A protocol violation by a peer. */
 export type Violation = ReturnType<typeof readFault>;
@@ -17,6 +22,7 @@ export function readLine(raw: unknown, node: number): LogLine {
 function readMessage(raw: unknown, type: string, node: number) {
 	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } =
 		fieldsOf(raw);
+	const { decisions, catch_up } = fieldsOf(raw);
 	const isReceived = received === true;
 	return {
 		kind: "message" as const,
@@ -32,15 +38,18 @@ function readMessage(raw: unknown, type: string, node: number) {
 		about: textOf(about, 200),
 		received: isReceived,
 		duplicate: duplicate === true,
+		decisions: decisions === undefined ? [] : s.parse(DECISION_LIST, decisions),
+		isCatchUp: catch_up === true,
 		raw,
 	};
 }
 
 function readFault(raw: unknown) {
-	const { error, peer, timestamp } = fieldsOf(raw);
+	const { error, hint, peer, timestamp } = fieldsOf(raw);
 	return {
 		kind: "fault" as const,
 		error: typeof error === "string" ? error : JSON.stringify(raw),
+		hint: textOf(hint, 200),
 		peer: numberOf(peer),
 		timestamp: numberOf(timestamp) ?? 0,
 		raw,

@@ -5,6 +5,7 @@ import type { NodeCounters } from "./counters.ts";
 import type { Confirmation, Discovery, LogEntry, MessageEntry, SeenFinds } from "./observations.ts";
 import { countersAtStart } from "./counters.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "./finds.ts";
+import { LaterDecisions } from "./later-decisions.ts";
 import { PeerHistory } from "./peer-history.ts";
 
 const MAX_ENTRIES = 200;
@@ -36,6 +37,7 @@ export class MessageLog {
 	/** When the node was last reset, in Unix seconds. */
 	resetAt: number | null = null;
 	readonly peers = new PeerHistory();
+	readonly laterDecisions = new LaterDecisions();
 	readonly acceptedPrimes: Discovery[] = [];
 	/** The primes found by other nodes that this node has confirmed with its own test. */
 	readonly confirmedPrimes: Confirmation[] = [];
@@ -117,6 +119,7 @@ export class MessageLog {
 		this.resetAt = timestamp;
 		this.#findsSinceReset = new Finds((this.#findsSinceReset ?? this.#finds).revision + 1);
 		this.peers.forgetEvictions();
+		this.laterDecisions.clear();
 		this.#latest.length = 0;
 		this.#olderPrimes.length = 0;
 		this.acceptedPrimes.length = 0;
@@ -147,7 +150,7 @@ export class MessageLog {
 		this.#findsSinceReset?.add(SELF, report);
 	}
 
-	#addToFinds(entry: MessageEntry): void {
+	#addToFinds({ call: _call, decisions: _decisions, ...entry }: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
 		// Ignore the exponents 0 and 1, which faulty nodes may announce. The lowest valid one is TEST_BROADCAST_EXPONENT,
 		// which is 2.

@@ -8,7 +8,7 @@
 // - lease: a member's short-lived claim on blocks of exponents
 // - reservation: a member's claim on one exponent for a long test
 import * as s from "../common/lenient.ts";
-import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } from "./observations.ts";
+import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, LATER_DECISION, RESPOND_STATE, TESTING_STATE } from "./observations.ts";
 
 /**
  * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not
@@ -411,6 +411,8 @@ export const NODE_FIELDS = {
 	 * null if unknown.
 	 */
 	confirmations: s.list(CONFIRMATION),
+	/** The latest decisions that are not part of an entry of the message log, oldest first. Absent for older nodes. */
+	decisions: s.optional(s.list(LATER_DECISION)),
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: s.number(10),
 	/**

@@ -1,6 +1,7 @@
 // What a node records about its tests, primes, peers and messages. The node's state (status/node-state.ts) and
 // the HTTP routes pass these on as they are, so the field names are part of the public API. Timestamps are Unix
 // seconds.
+import { type Decision, DECISIONS } from "../common/decision.ts";
 import * as s from "../common/lenient.ts";
 
 /** A running test. */
@@ -64,6 +65,17 @@ export const ACQUAINTANCE = s.object({
 	faults: s.list(s.object({ error: s.text(), count: s.number(1), last: s.time() })),
 });
 
+/** What the node decided about a prime or a peer. */
+const DECISION_FIELDS = {
+	decision: s.oneOf(DECISIONS, null),
+	exponent: s.optional(s.number()),
+	peer: s.optional(s.number()),
+	gap_below: s.optional(s.number()),
+};
+export const DECISION = s.object(DECISION_FIELDS);
+/** A verdict that came after its message was logged, or an eviction. Its time is on the message log's clock. */
+export const LATER_DECISION = s.object({ ...DECISION_FIELDS, timestamp: s.number() });
+
 /** What a user's respond function has stored, printed and thrown, as text. */
 export const RESPOND_STATE = s.object({
 	/** The fields that the function has added to STATE in Python, or to `state.memory` in JavaScript; at most 16. */
@@ -79,6 +91,8 @@ export const RESPOND_STATE = s.object({
 			timestamp: s.number(),
 			text: s.text(),
 			is_error: s.boolean(),
+			/** Present if the node wrote the line, to say that it refused or changed what the code asked for. */
+			is_notice: s.optional(s.boolean()),
 			/** The message that was being handled; null in a routine, and while the file loads. */
 			message: s.objectOrNull({
 				msg_type: s.text(),
@@ -92,6 +106,7 @@ export const RESPOND_STATE = s.object({
 });
 
 export type RespondState = s.Written<typeof RESPOND_STATE>;
+export type LaterDecision = s.Written<typeof LATER_DECISION>;
 export type TestingState = s.Written<typeof TESTING_STATE>;
 export type Discovery = s.Written<typeof DISCOVERY>;
 export type Confirmation = s.Written<typeof CONFIRMATION>;
@@ -117,10 +132,18 @@ export interface MessageEntry {
 	readonly peer: number;
 	/** Present only if this node had received the message before, or had created it. */
 	readonly duplicate?: true;
+	/** What the node decided about a received message, if anything. */
+	readonly decisions?: readonly Decision[];
+	/** In the assignment: the node's state before it received the message, and the actions of the user's function. */
+	readonly call?: object;
+	/** Present on a sent PRIME that repeats an earlier one, for a peer that may lack it. */
+	readonly catch_up?: true;
 }
 
 interface ErrorEntry {
 	readonly error: string;
+	/** The peer's likely mistake. */
+	readonly hint?: string;
 	readonly timestamp: number;
 	readonly received: true;
 	readonly peer?: number;

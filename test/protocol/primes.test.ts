@@ -54,7 +54,7 @@ describe("a claim", () => {
 		expect(node.of("check")).toEqual([]);
 		node.author("bob").publish(ll(9_689));
 		node.finish(9_689);
-		expect(node.events("prime-confirmed")).toEqual([{ exponent: 9_689, finder: 7001 }]);
+		expect(node.events("prime-confirmed")).toEqual([{ exponent: 9_689, finder: 7001, gap_below: 21_701 }]);
 	});
 
 	it("is never dropped during its test", () => {

@@ -9,7 +9,13 @@ import { addressTable, describeMissingPeers } from "../../status/describe/addres
 import { bestInformed, otherReservations } from "../../status/describe/other-nodes.ts";
 import { formatCount, formatTime } from "../../status/describe/overview-parts.ts";
 import { isClubMember } from "../../status/describe/overview.ts";
-import { describeStage, formatShare, hasEstimate, longTests } from "../../status/describe/running-tests.ts";
+import {
+	describeStage,
+	formatShare,
+	hasEstimate,
+	longTests,
+	testsWorthShowing,
+} from "../../status/describe/running-tests.ts";
 import { describeActivity, describeLargest, describePeers, finderLabel } from "../../status/describe/summary.ts";
 import { readState, type ShownState } from "../../status/reading.ts";
 import { duration, timeToGo } from "./format.ts";
@@ -105,10 +111,10 @@ function rowOf(state: ShownState): string[] {
 	];
 }
 
-/** Describes what the node is doing, including the progress of its first running test. */
+/** Describes what the node is doing, including the progress of its first long test. */
 function activityOf(state: ShownState): string {
 	const activity = describeActivity(state, Date.now() / 1_000).sentence;
-	const [first, ...more] = state.search.testing;
+	const [first, ...more] = testsWorthShowing(state);
 	if (first === undefined) return activity;
 	const purpose = first.purpose === "search" ? "" : " (check)";
 	const parts = [`M${first.exponent}${purpose} ${describeStage(first)}`];

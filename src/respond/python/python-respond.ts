@@ -32,6 +32,8 @@ interface Dependencies extends TimeLimitDependencies {
 	/** The clock for a call's time limit; CPU time by default. Loading is always limited by CPU time. */
 	readonly callClock?: Clock;
 	readonly onWrongValue?: (value: WrongValue) => void;
+	/** Gets a sentence for each thing that the code did and that a real node ignores or corrects. */
+	readonly onNotice?: (notice: string) => void;
 }
 
 /**
@@ -92,6 +94,7 @@ interface Effects {
 	readonly largest: readonly [exponent: number, sender: number] | null;
 	readonly evicted: readonly number[];
 	readonly wrongValues: readonly WrongValue[];
+	readonly notices: readonly string[];
 	/**
 	 * The messages that the user's function sent, with their recipients. `fields` is a SentFields tuple encoded as JSON.
 	 */
@@ -170,6 +173,7 @@ export class Python {
 			const request = JSON.stringify({ name, state: stateForPython(state, message), message });
 			const answer = this.#run(this.timeoutMs, () => nodeOf(state).call(request), this.#dependencies.callClock);
 			const effects = this.#read(answer, file) as Effects;
+			for (const notice of effects.notices) this.#dependencies.onNotice?.(notice);
 			const { primes } = nodeOf(state);
 			if (message?.msg_type === "PRIME") storePrime(primes, message);
 			return { ...effects, sends: toSends(effects.sent, state, message, primes) };

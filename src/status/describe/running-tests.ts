@@ -3,12 +3,22 @@ import { asShare, type ShownState, type ShownTest } from "../reading.ts";
 
 /** Tests shorter than this are not shown, because they end before a user can read about them. */
 const LONG_TEST_SECONDS = 15;
+/** With less time to go, the total duration cannot be estimated: near its end, every test would seem long. */
+const MIN_SECONDS_TO_GO = 5;
+/** A test of an exponent this large is long on any machine, even while its duration is unknown. */
+const LONG_TEST_EXPONENT = 1_000_000;
 
 /**
  * Returns the running tests whose estimated total duration, to_go / (1 - done), is long enough for them to be shown.
  */
 export function longTests({ search: { testing } }: ShownState): ShownTest[] {
-	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
+	return testing.filter(({ done, to_go }) => to_go >= Math.max(LONG_TEST_SECONDS * (1 - done), MIN_SECONDS_TO_GO));
+}
+
+/** Returns the running tests that last long enough to be read about, including those without an estimate. */
+export function testsWorthShowing(state: ShownState): ShownTest[] {
+	const long = longTests(state);
+	return state.search.testing.filter((test) => test.exponent >= LONG_TEST_EXPONENT || long.includes(test));
 }
 
 /**

@@ -27,6 +27,14 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 		{ peer: 7, code: "not-json", hint: "it speaks HTTP" },
 		"received invalid data from 7: not-json (it speaks HTTP)",
 	],
+	[
+		"fault",
+		{ peer: 7, code: "bad-field", field: "msg_id", hint: "why" },
+		"received invalid data from 7: bad-field msg_id (why)",
+	],
+	["fault", { peer: 7, code: "false-claim", exponent: 15 }, "received invalid data from 7: false-claim 15"],
+	["fault", { peer: 7, code: "wrong-forwarder", forwarder: 8 }, "received invalid data from 7: wrong-forwarder 8"],
+	["prime found", { exponent: 13, gap_below: 17 }, "found 2^13 - 1; it fills a gap below 2^17 - 1"],
 	["link closed", { peer: 7, reason: "closed" }, "lost its connection to 7: closed"],
 	[
 		"link closed",

@@ -17,6 +17,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"the data folder was copied, or [restored](../running/backups.md#backups) while the peers were offline. The node continues with a new key",
 	"respond-failed":
 		"a `--respond` function threw an error, timed out or returned something that is not an action, or a new version of its file cannot be loaded (the previous one then stays in use). `at` gives the file and line",
+	"respond-overruled":
+		"the node [refused or changed](respond.md#what-a-node-overrules) something that a `--respond` function asked for; logged once for each kind and each version of the file",
 	"first-fault":
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
 	banned: "a host violated the protocol too often and is refused for an hour",
@@ -101,7 +103,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"the `power` of a test's proof and its `disk_mb`. The power is lower than `wanted` if disk space is short",
 	"peer-missed":
 		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
-	"prime-found": "this node found a prime that no peer had announced",
+	"prime-found":
+		"this node found a prime that no peer had announced. Here, in `prime confirmed` and in `gossip`, `gap_below` is the largest exponent if this prime came after it",
 	"prime-confirmed":
 		"this node confirmed another node's prime by testing it; `finder` is null if it does not know who found it",
 	"largest-prime": "this node accepted a new largest prime from a peer; `originator` found it",

@@ -12,6 +12,7 @@ import sample from "../../teaching/judge/solutions/respond.ts";
 import { SERVER, solution, STYLES } from "./styles.ts";
 
 const printed: string[] = [];
+const notices: string[] = [];
 let python: Python;
 
 beforeAll(async () => {
@@ -19,10 +20,12 @@ beforeAll(async () => {
 	python = new Python(await loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL }), {
 		now: Date.now,
 		print: (line) => printed.push(line),
+		onNotice: (notice) => notices.push(notice),
 	});
 }, 120_000);
 beforeEach(() => {
 	printed.length = 0;
+	notices.length = 0;
 	python.timeoutMs = 20_000;
 });
 
@@ -207,4 +210,28 @@ it.each([
 	'import sys\nif len(sys.argv) != 2: sys.exit("usage")',
 ])("a file that begins with %j works like one without that", (top) => {
 	expect(load(solution({ top }))(newState(), ping)).toEqual(load(solution())(newState(), ping));
+});
+
+const RESPOND = "def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):\n    ";
+const COPY = '"msg_type": PRIME, "ttl": 1, "data": data, "msg_originator": msg_originator';
+
+it.each([
+	[`send_message_to(5003, {${COPY}}, False)`, "PRIME sent with msg_originator 5001, not 5009: forwarded is False"],
+	[`send_message_to(5003, {${COPY}, "msg_forwarder": 5002}, True)`, "PRIME sent with msg_forwarder 5001, not 5002"],
+	[`send_message_to(5003, {${COPY}, "msg_id": 99}, True)`, "PRIME not forwarded with msg_id 99"],
+	[`send_message_to(5003, {${COPY}, "hops": 1}, True)`, "PRIME sent without 'hops'"],
+	['send_message_to(5002, {"msg_type": PONG, "ttl": 0, "msg_id": msg_id}, False)', "PONG not sent with msg_id 1"],
+	['del STATE["peers"][5003]', "5003 not removed from the peers"],
+	['STATE["peers"][5002] = True', "True not stored for 5002"],
+	['STATE["msg_id"] = msg_id', 'STATE["msg_id"] = 1 has no effect'],
+	['STATE["awake"] = False', 'STATE["awake"] = False has no effect'],
+])("the node says that it overrules %s", (statement, notice) => {
+	load(RESPOND + statement)(newState(), prime);
+	expect(notices).toEqual([expect.stringContaining(notice)]);
+});
+
+it("log_error shows an exception's type and the user's line", () => {
+	const code = `try:\n        send_message_to("5003", {${COPY}}, True)\n    except Exception as e:\n        log_error(e)`;
+	load(RESPOND + code)(newState(), prime);
+	expect(printed).toEqual(["error: node.py:3: TypeError: peer must be a port number, not '5003'"]);
 });

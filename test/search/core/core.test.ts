@@ -136,7 +136,7 @@ describe("a shared search", () => {
 		]);
 		node.finish(110_503);
 		expect(node.tests).toEqual([]);
-		expect(node.events("prime-confirmed")).toEqual([{ exponent: 110_503, finder: null }]);
+		expect(node.events("prime-confirmed")).toEqual([{ exponent: 110_503, finder: null, gap_below: 216_091 }]);
 		node.expectFrom(startedAt + 10 * SECOND, () => node.tests.length > 0);
 	});
 

@@ -12,9 +12,10 @@ import os
 import re
 import sys
 import time
+import traceback
 import types
 
-from . import files, libraries, runtime, values
+from . import files, libraries, notices, runtime, values
 
 MESSAGE_TYPES = ("PING", "PONG", "PRIME")
 CONTAINERS = {set, dict, list, collections.deque, collections.OrderedDict, collections.defaultdict}
@@ -34,7 +35,7 @@ class Node:
         self.last_heard = {}
         # The (originator, msg_id) pairs that the real node was asked to remember.
         self.remembered = set()
-        provided = provided_globals(port, module)
+        provided = provided_globals(port, module, program.file)
         self.globals.update(provided, __file__=program.path)
         ports = [port, *peers, *range(port + 1, port + program.argument_count)]
         sys.argv[:] = [program.file, *(str(max(each, LOWEST_PORT)) for each in ports[: program.argument_count])]
@@ -48,7 +49,7 @@ class Node:
         # The file's own send_message_to can reach other nodes only through requests.
         if "requests" not in program.imports:
             self.globals["send_message_to"] = provided["send_message_to"]
-        self.globals["send_message_to"] = values.noting_ids(self.globals["send_message_to"])
+        self.globals["send_message_to"] = notices.checking_sends(values.noting_ids(self.globals["send_message_to"]), port)
         for name in ("log_message", "log_error"):
             if self.globals[name] is not provided[name]:
                 self.globals[name] = also_printing(self.globals[name], provided[name])
@@ -61,8 +62,11 @@ class Node:
         """Calls respond, or a routine if `message` is None. Returns the effects for python-respond.ts."""
         self.copy_state(state)
         peers_before = dict(self.state["peers"])
+        before = {**state, "peers": peers_before, "port": self.state.get("port"), "awake": self.state.get("awake")}
+        runtime.call.own_ids = range(state["msg_id"], state["msg_id"] + notices.MAX_OWN_IDS)
         if message is None:
             self.call(name, state["now"])
+            runtime.call.notices += notices.on_state(self.state, before, is_routine=True)
             return {"evicted": [peer for peer in peers_before if peer not in self.state["peers"]]}
         is_remembered = self.respond(state, message)
         # With a coarse clock, the sender's new timestamp may equal the old one.
@@ -76,6 +80,8 @@ class Node:
         largest = [self.state["biggest_prime"], self.state["biggest_prime_sender"]]
         is_changed = largest != [state["biggest_prime"], state["biggest_prime_sender"]]
         wrong_values = values.wrong_values(self.globals, peers_before, heard, state["now"], message)
+        runtime.call.notices += notices.on_state(self.state, before, is_routine=False)
+        runtime.call.notices += notices.on_wrong_values(wrong_values, "evict_stale_peers" in self.globals)
         return {"heard": heard, "isRemembered": is_remembered, "largest": largest if is_changed else None, "wrongValues": wrong_values}
 
     def call(self, name, now, *args):
@@ -163,7 +169,7 @@ def is_key_of(key, originator, msg_id):
     return isinstance(key, (tuple, list, frozenset)) and originator in key and msg_id in key
 
 
-def provided_globals(port, module):
+def provided_globals(port, module, file):
     """A file with nothing but functions finds these. A whole node.py defines its own."""
 
     def send_message_to(peer, message, forwarded):
@@ -184,7 +190,7 @@ def provided_globals(port, module):
         print(message)
 
     def log_error(e):
-        print("error:", e)
+        print("error:", describe_exception(e, file) if isinstance(e, BaseException) else e)
 
     state = dict(name=str(port), port=port, peers={}, biggest_prime=2, biggest_prime_sender=port, msg_id=0, awake=True)
     return dict(
@@ -203,6 +209,21 @@ def provided_globals(port, module):
         log_message=log_message,
         log_error=log_error,
     )
+
+
+def describe_exception(error: BaseException, file: str) -> str:
+    """Returns the exception's type and text, after the innermost line of the user's file that led to it."""
+    lines = []
+    for frame, line in traceback.walk_tb(error.__traceback__):
+        # What send_message_to refuses is a mistake of its caller.
+        if frame.f_code.co_name == "send_message_to" and lines:
+            break
+        if frame.f_code.co_filename == file:
+            lines.append(line)
+    # An exception that was never raised has no traceback, so name the line that logs it.
+    lines = lines or [line for frame, line in traceback.walk_stack(sys._getframe()) if frame.f_code.co_filename == file][:1]
+    place = f"{file}:{lines[-1]}: " if lines else ""
+    return f"{place}{type(error).__name__}: {error}"
 
 
 def also_printing(log, show):

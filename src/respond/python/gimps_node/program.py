@@ -61,7 +61,7 @@ class Program:
                 random.seed(port)
                 node = Node(self, port, [peer for peer, _ in state["peers"]])
             runtime.call = runtime.Call(state["now"], draw, node.timers)
-            return node.run(name, state, message) | {"sent": runtime.call.sent}
+            return node.run(name, state, message) | {"sent": runtime.call.sent, "notices": runtime.call.notices}
 
         def handle(text):
             nonlocal node

@@ -36,6 +36,10 @@ class Call:
         # For values.py: the forwarded messages with the msg_id that each had, and the readings of time.monotonic().
         self.given_ids = []
         self.uptimes = []
+        # For notices.py: the notices so far, the msg_ids that a new message may have, and the messages already checked.
+        self.notices = []
+        self.own_ids = range(0)
+        self.checked_messages = []
 
 
 call = Call(time.time())

@@ -1,0 +1,60 @@
+// Compares what a user's function (respond.ts) asked for with what the node did. Each difference becomes a notice: one
+// sentence for the function's author, with the reason. valid-actions.ts reports the changes made during validation.
+import { isKnownMersenne } from "../common/known-primes.ts";
+import type { Message } from "./base/messages.ts";
+import type { Knowledge } from "./decisions.ts";
+import type { NodeOutput } from "./events.ts";
+import type { Action } from "./respond.ts";
+
+export interface Recipients {
+	readonly ownId: number;
+	readonly isPeer: (id: number) => boolean;
+	readonly isConnected: (id: number) => boolean;
+}
+
+const MAX_NAMED_RECIPIENTS = 8;
+
+/** `outputs` are those that the node produced for this one "send" action. */
+export function noticesOnSend(
+	to: readonly number[],
+	{ msg_type, ttl }: Message,
+	outputs: readonly NodeOutput[],
+	recipients: Recipients,
+): string[] {
+	const sends = outputs.filter((output) => output.type === "send");
+	const reached = new Set(sends.flatMap((send) => send.to.map(({ peer }) => peer)));
+	const missed = Map.groupBy(
+		to.filter((id) => !reached.has(id)),
+		(id) => whyNotSent(id, recipients),
+	);
+	const notices = [...missed].map(([reason, ids]) => {
+		const more = ids.length > MAX_NAMED_RECIPIENTS ? " and others" : "";
+		return `${msg_type} not sent to ${ids.slice(0, MAX_NAMED_RECIPIENTS).join(", ")}${more}: ${reason}`;
+	});
+	const sentTtl = sends[0]?.message.ttl ?? ttl;
+	if (sentTtl !== ttl) notices.push(`${msg_type} sent with ttl ${sentTtl}, not ${ttl}: that is the limit for a copy`);
+	return notices;
+}
+
+function whyNotSent(id: number, { ownId, isPeer, isConnected }: Recipients): string {
+	if (id === ownId) return "that is this node";
+	if (isConnected(id)) return "too many messages were forwarded on that link";
+	return isPeer(id) ? "no connection at the moment" : "no such peer";
+}
+
+/** Call this once the node has decided all claims that need no test. */
+export function noticeOnBelieve(
+	{ exponent, sender }: Extract<Action, { readonly do: "believe" }>,
+	{ primes: { largest }, claims }: Knowledge,
+): string | undefined {
+	const refusal = `${exponent} not recorded as the largest`;
+	if (exponent < largest.exponent) return `${refusal}: it is smaller than ${largest.exponent}`;
+	if (exponent === largest.exponent) {
+		if (sender === largest.finder) return undefined;
+		return `${sender} not credited with ${exponent}: the prime is not larger, so ${largest.finder} keeps the credit`;
+	}
+	if (claims.isWaiting(exponent)) return undefined;
+	if (claims.isUnverified(exponent)) return `${refusal}: it is too large to check`;
+	if (isKnownMersenne(exponent)) return `${refusal}: the node has not verified it`;
+	return `${refusal}: 2^${exponent} - 1 is not prime`;
+}
