@@ -109,6 +109,9 @@ test(
 		await page
 			.getByText('{"msg_type":"PRIME","msg_id":120127,"msg_forwarder":9,"msg_originator":9,"ttl":2,"data":127}')
 			.waitFor();
+		await page.locator(".selection .call", { hasText: /accepted 127 as found by 9.*Bonus rule/ }).waitFor();
+		await page.locator("#node-1 .row.active", { hasText: /accepted as largest|being checked/ }).waitFor();
+		await page.locator("#node-1 .first-mistake", { hasText: "your code should send a PONG" }).waitFor();
 		await until("every copy is highlighted", async () => {
 			const logs = await Promise.all(ports.map((port) => getJson<{ msg_id: number }[]>(page, `${port}/message_log`)));
 			return (

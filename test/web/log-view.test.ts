@@ -1,11 +1,14 @@
 // The dashboard's logs and its header, without a browser: which rows are shown, and what the nodes agree on.
 import { expect, test } from "vitest";
 import { readState } from "../../src/status/reading.ts";
+import type { Message } from "../../src/status/message-entries.ts";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
 import { connectivityOf, findMiscredited } from "../../src/web/model/agreement.ts";
 import { LogView } from "../../src/web/model/log-view.ts";
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
+import { isStorm } from "../../src/web/model/routine-messages.ts";
+import { checkCalls } from "../../src/web/model/rule-check.ts";
 
 const received = (msg_type: string, msg_id: number, fields: object = {}) => ({
 	msg_type,
@@ -112,4 +115,45 @@ test("a prime's replay is dropped once all nodes that accepted it have started o
 	expect(network.finds).toHaveLength(1);
 	network.apply("state", { node: 1, state: { id: 2, key: "new", started: 9 } });
 	expect(network.finds).toEqual([]);
+});
+
+test("a verdict replaces the decision to check, and an eviction gets a row", () => {
+	const entries = [received("PRIME", 1, { decisions: [{ decision: "checking", exponent: 61 }] }), received("PING", 5)];
+	const decisions = [
+		{ decision: "accepted", exponent: 61, timestamp: 2 },
+		{ decision: "evicted", peer: 3, timestamp: 3 },
+	];
+	const decided = (node: NodeRecord) => node.decisionsOn(node.entries[1] as Message).map(({ decision }) => decision);
+	expect(decided(recordOf(entries))).toEqual(["checking"]);
+	expect(decided(recordOf(entries, { decisions }))).toEqual(["accepted"]);
+	expect(recordOf(entries, { decisions }).lines.map(({ kind }) => kind)).toEqual(["message", "eviction", "message"]);
+});
+
+test.each([
+	[5, false],
+	[0.01, true],
+])("PONGs every %f s are a storm: %s", (interval, expected) => {
+	const pongs = Array.from({ length: 80 }, (_, index) => received("PONG", index, { timestamp: index * interval }));
+	expect(isStorm({ kind: "summary", lines: [...recordOf(pongs).entries], timestamp: 0 })).toBe(expected);
+});
+
+test("real calls are judged by the rules, also if the function mistakes a new message for a duplicate, or the reverse", () => {
+	const call = (...actions: object[]) => ({
+		call: { peers: [2, 3], biggest_prime: 2, biggest_prime_sender: 1, actions },
+	});
+	const pong = { msg_type: "PONG", msg_id: 9, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null };
+	const answered = call({ do: "hear", peer: 2 }, { do: "remember" }, { do: "send", to: [2], message: pong });
+	const { entries } = recordOf([
+		received("PING", 7, answered),
+		received("PING", 7, { msg_forwarder: 3, msg_originator: 3, ...call({ do: "hear", peer: 3 }) }),
+		received("PING", 7, answered),
+		received("PING", 8, { call: "anything" }),
+	]);
+	const calls = [...checkCalls(entries).values()];
+	expect(calls.map(({ mistake }) => mistake?.should)).toEqual([
+		undefined,
+		"send a PONG to 3, since it is not a duplicate",
+		"mark 2 as alive, and do nothing else",
+	]);
+	expect(calls[1]!.situation).toContain("had the same msg_id");
 });

@@ -380,7 +380,7 @@ describe("the page", skipFor(noBrowser), () => {
 			await openLog();
 			const rows = card(3).locator(".row");
 			await rows
-				.filter({ hasText: /PRIME 25003/ })
+				.filter({ hasText: /intro5003/ })
 				.first()
 				.click();
 			await page.getByText("only introduces 5003 Riesel").waitFor();
@@ -406,7 +406,12 @@ describe("the page", skipFor(noBrowser), () => {
 			const log = card(3).getByRole("listbox");
 			await log.press("ArrowDown");
 			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
-			for (let press = 0; press < 21; press++) await page.keyboard.press("ArrowDown");
+			// The arrow keys pass the collapsed rows without expanding them.
+			for (let press = 0; press < 6; press++) await page.keyboard.press("ArrowDown");
+			await log.locator(".row.active", { hasText: "PRIME" }).waitFor();
+			await page.keyboard.press("Home");
+			await page.keyboard.press("ArrowRight");
+			for (let press = 0; press < 15; press++) await page.keyboard.press("ArrowDown");
 			const active = await log.getAttribute("aria-activedescendant");
 			await expect.poll(() => page.locator(`#${active}`).innerText()).toContain("130 journals");
 			await page.getByText("how much of each node").waitFor();

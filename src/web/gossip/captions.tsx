@@ -284,7 +284,15 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 		({ hasConfirmed, wasPresent, absence }) => hasConfirmed === false && (wasPresent || absence === "was reset"),
 	);
 	const total = confirmed.length + unconfirmed.length;
-	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
+	const prime = <Mersenne exponent={find.exponent} />;
+	// The header names the largest prime, so say why this newer one is not the same.
+	const isLate = network.finds.some(
+		({ exponent, found, agreed }) => exponent > find.exponent && found < find.found && Object.keys(agreed).length > 0,
+	);
+	const headline = [
+		`${network.nameOf(find.finder)} ${isLate ? "filled a gap with the smaller prime" : "found the prime"} `,
+		prime,
+	];
 	// Don't say that the nodes agree if the prime was never sent. With a student's unfinished function, isolated nodes
 	// each find the same primes on their own.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {

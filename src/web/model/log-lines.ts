@@ -1,11 +1,12 @@
-// The lines of a node's log on the dashboard: messages, protocol violations, and the output of the user's code.
+// The lines of a node's log on the dashboard: messages, protocol violations, evictions, and the output of the user's code.
 import type { LogLine, Message } from "../../status/message-entries.ts";
 import type { RespondState } from "../../status/observations.ts";
 import { type MessageGroup, presentationOf } from "./message-types.ts";
 
 export type OutputLine = RespondState["output"][number] & { readonly kind: "output" };
-export type Line = LogLine | OutputLine;
-export type LineGroup = MessageGroup | "fault" | "output";
+export type Eviction = { readonly kind: "eviction"; readonly peer: number; readonly timestamp: number };
+export type Line = LogLine | OutputLine | Eviction;
+export type LineGroup = MessageGroup | "fault" | "output" | "eviction";
 
 export function groupOf(line: Line): LineGroup {
 	return line.kind === "message" ? presentationOf(line.type).group : line.kind;
@@ -22,6 +23,31 @@ export function isIntroduction({ type, data, ttl }: Message): boolean {
 }
 
 /**
+ * Whether a PRIME only repeats an earlier one. Its sender knows that. To its receiver it looks like the last hop of an
+ * announcement, unless it is a duplicate that comes from the originator itself.
+ */
+export function isCatchUp(message: Message): boolean {
+	const { type, ttl, from, msg_originator, duplicate } = message;
+	return message.isCatchUp || (type === "PRIME" && ttl === 0 && from === msg_originator && duplicate);
+}
+
+/** Whether the user's code was handling this copy of a message when it produced the output. */
+export function isCausedBy({ message }: Pick<OutputLine, "message">, line: Line): boolean {
+	if (message === null || !isCopyOf(message, line)) return false;
+	return line.received && line.from === message.msg_forwarder && line.ttl === message.ttl;
+}
+
+/** Places evictions among a node's lines by their times. `lines` and the result are ordered newest first. */
+export function withEvictions(lines: readonly Line[], evictions: readonly Eviction[]): readonly Line[] {
+	const merged = [...lines];
+	for (const eviction of evictions) {
+		const index = merged.findIndex(({ timestamp }) => timestamp <= eviction.timestamp);
+		merged.splice(index === -1 ? merged.length : index, 0, eviction);
+	}
+	return merged;
+}
+
+/**
  * Merges the output of the user's code into a node's log. Each output line goes right after the message that was being
  * handled, and so before the replies to it; other output is placed by its time. `lines` and the result are ordered
  * newest first, and `output` oldest first.
@@ -33,14 +59,7 @@ export function withOutput(lines: readonly LogLine[], output: RespondState["outp
 		// time.
 		const distanceTo = (line: LogLine): number => Math.abs(line.timestamp - timestamp);
 		const [handled] = lines
-			.filter(
-				(line) =>
-					message !== null &&
-					isCopyOf(message, line) &&
-					line.received &&
-					line.from === message.msg_forwarder &&
-					line.ttl === message.ttl,
-			)
+			.filter((line) => isCausedBy({ message }, line))
 			.toSorted((a, b) => distanceTo(a) - distanceTo(b));
 		return handled === undefined ? lines.findIndex((line) => line.timestamp <= timestamp) : lines.indexOf(handled);
 	});

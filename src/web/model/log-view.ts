@@ -3,6 +3,7 @@ import type { Message } from "../../status/message-entries.ts";
 import { groupOf, isCopyOf, type Line, type LineGroup } from "./log-lines.ts";
 import type { NodeRecord } from "./node-record.ts";
 import { type Row, summarise } from "./routine-messages.ts";
+import { checkCalls, type CheckedCall } from "./rule-check.ts";
 
 /**
  * The most rows that a live log renders: a little more than fits on a large screen. Scrolling pauses the log, which
@@ -20,6 +21,8 @@ export class LogView {
 	 * The lines that the user has selected or expanded. They are not collapsed into summary rows until the logs resume.
 	 */
 	readonly #expanded = new Set<Line>();
+	/** The results of checkCalls() for each snapshot in #drawn. */
+	readonly #calls = new WeakMap<readonly Line[], ReadonlyMap<Line, CheckedCall>>();
 
 	/**
 	 * Takes a snapshot of each node's log, or keeps the previous one during a pause. Call it with all nodes before each
@@ -39,7 +42,25 @@ export class LogView {
 
 	/** The node's lines that pass the filter, newest first. */
 	linesOf(node: NodeRecord): Line[] {
-		return (this.#drawn.get(node) ?? []).filter((line) => !this.hiddenGroups.has(groupOf(line)));
+		return this.allLinesOf(node).filter((line) => !this.hiddenGroups.has(groupOf(line)));
+	}
+
+	allLinesOf(node: NodeRecord): readonly Line[] {
+		return this.#drawn.get(node) ?? [];
+	}
+
+	/** In the assignment, what the student's code did with each message in the node's log. Otherwise empty. */
+	callsOf(node: NodeRecord): ReadonlyMap<Line, CheckedCall> {
+		const lines = this.allLinesOf(node);
+		if (!this.#calls.has(lines)) this.#calls.set(lines, checkCalls(lines));
+		return this.#calls.get(lines)!;
+	}
+
+	/** For each rule that the student's code has broken, the newest line that shows it. */
+	newestMistakesOf(node: NodeRecord): ReadonlySet<Line> {
+		const byRule = new Map<string, Line>();
+		for (const [line, { mistake }] of this.callsOf(node)) if (mistake !== undefined) byRule.set(mistake.rule, line);
+		return new Set(byRule.values());
 	}
 
 	/**
@@ -49,14 +70,16 @@ export class LogView {
 	rowsOf(node: NodeRecord): Row[] {
 		const lines = this.linesOf(node);
 		const hasPrimes = lines.some((line) => groupOf(line) === "prime");
-		const mustShow = (line: Line): boolean => !hasPrimes || this.#expanded.has(line) || this.isSelectedMessage(line);
+		const mistakes = this.newestMistakesOf(node);
+		const mustShow = (line: Line): boolean =>
+			!hasPrimes || mistakes.has(line) || this.#expanded.has(line) || this.isSelectedMessage(line);
 		return summarise({ lines }, this.isPaused ? Infinity : MAX_LIVE_ROWS, mustShow);
 	}
 
 	/** Whether the line is a copy of the selected message, or of the message that caused the selected output. */
 	isSelectedMessage(line: Line): line is Message {
 		const selected = this.selection?.line;
-		if (selected === undefined || selected.kind === "fault") return false;
+		if (selected === undefined || selected.kind === "fault" || selected.kind === "eviction") return false;
 		const message = selected.kind === "output" ? selected.message : selected;
 		return message !== null && isCopyOf(message, line);
 	}

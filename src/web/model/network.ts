@@ -296,7 +296,11 @@ export class Network {
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
 		if (line.kind === "fault") logOf(line.peer)?.append([line]);
-		else logOf(line.received ? line.from : line.to)?.append([{ ...line, received: !line.received, duplicate: false }]);
+		else {
+			logOf(line.received ? line.from : line.to)?.append([
+				{ ...line, received: !line.received, duplicate: false, decisions: [] },
+			]);
+		}
 	}
 
 	#updateForeignNodes(): void {

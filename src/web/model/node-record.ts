@@ -1,10 +1,10 @@
 // What the dashboard knows about one node: its last state, its latest messages, and whether it responds. Network
 // (network.ts) updates it from the server's events. Its log has a maximum length, whatever the node sends.
 import { nodeLabel } from "../../common/member-names.ts";
-import { type LogLine, readLine } from "../../status/message-entries.ts";
+import { type LogLine, type Message, readLine, type ShownDecision } from "../../status/message-entries.ts";
 import { readState, type ShownState } from "../../status/reading.ts";
 import { nowSeconds } from "../common/format.ts";
-import { groupOf, isIntroduction, type Line, withOutput } from "./log-lines.ts";
+import { groupOf, isIntroduction, type Line, withEvictions, withOutput } from "./log-lines.ts";
 
 /**
  * The most log lines kept per LineGroup. Each group has its own limit, so that search traffic cannot push PINGs or
@@ -57,7 +57,17 @@ export class NodeRecord {
 		// Drop output from before the last reset, but keep what the user's file printed while loading: `cluster --respond`
 		// resets the nodes right after each load.
 		const output = this.state?.respond?.output.filter((line) => line.message === null || this.#isCurrent(line));
-		return withOutput(this.entries, output ?? []);
+		const evictions = (this.state?.decisions ?? []).flatMap(({ decision, peer = 0, timestamp }) =>
+			decision === "evicted" ? { kind: "eviction" as const, peer, timestamp } : [],
+		);
+		return withEvictions(withOutput(this.entries, output ?? []), evictions);
+	}
+
+	/** What the node decided about a message. Once the node reports the verdict on a prime, that replaces "checking". */
+	decisionsOn({ decisions, timestamp }: Message): ShownDecision[] {
+		const verdictOn = (exponent: number | undefined): ShownDecision | undefined =>
+			this.state?.decisions?.find((later) => later.exponent === exponent && later.timestamp >= timestamp);
+		return decisions.map((each) => (each.decision === "checking" ? (verdictOn(each.exponent) ?? each) : each));
 	}
 
 	/** Whether the node is running, but refuses the dashboard's password. */

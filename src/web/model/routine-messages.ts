@@ -1,9 +1,11 @@
 // Shortens a node's log for display. Healthy nodes exchange PINGs and similar routine messages all the time, which
 // would bury the PRIMEs, so each older run of routine lines is collapsed into one summary row.
-import { groupOf, isIntroduction, type Line } from "./log-lines.ts";
+import { groupOf, isCatchUp, isIntroduction, type Line } from "./log-lines.ts";
 
 /** How many of the newest routine log lines are never collapsed: enough for three PINGs and their PONGs. */
 const MAX_ROUTINE_ROWS = 6;
+/** This many PINGs or PONGs within a second, to or from one peer, are a storm. By default one comes every 5 s. */
+const STORM_PER_SECOND = 10;
 
 export interface Summary {
 	readonly kind: "summary";
@@ -34,15 +36,27 @@ export function summarise(
 	return rows.map((row) => (row.kind === "summary" && row.lines.length === 1 ? row.lines[0]! : row));
 }
 
+/** Whether collapsed lines contain far more PINGs or PONGs than the protocol needs. */
+export function isStorm({ lines }: Summary): boolean {
+	const probes = lines.filter((line) => line.kind === "message").filter((line) => groupOf(line) === "ping");
+	return [...Map.groupBy(probes, ({ type, from, to }) => `${type} ${from} ${to}`).values()].some((group) =>
+		group.slice(STORM_PER_SECOND - 1).some(({ timestamp }, index) => group[index]!.timestamp - timestamp < 1),
+	);
+}
+
 /**
  * Returns a predicate for the routine log lines, which may be collapsed. Call it on the lines from newest to oldest.
  * Printed output and protocol violations are routine if they repeat a newer line, ignoring numbers. Output caused by a
- * PRIME is never routine.
+ * PRIME is never routine, nor is a message that changed something.
  */
 function createRoutineTest(): (line: Line) => boolean {
 	const seen = new Set<string>();
 	return (line) => {
-		if (line.kind === "message") return groupOf(line) !== "prime" || isIntroduction(line);
+		if (line.kind === "eviction") return false;
+		if (line.kind === "message") {
+			if (line.decisions.some(({ decision }) => decision !== "known" && decision !== "smaller")) return false;
+			return groupOf(line) !== "prime" || isIntroduction(line) || isCatchUp(line);
+		}
 		if (line.kind === "output" && line.message?.msg_type === "PRIME") return false;
 		const pattern = (line.kind === "output" ? line.text : line.error).replaceAll(/\d+/g, "");
 		const isRepeated = seen.has(pattern);

@@ -2,6 +2,7 @@
 // its card shows only what the other nodes have observed of it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { sum } from "../../common/sum.ts";
+import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, timeSince } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -80,8 +81,24 @@ export function NodeCard({ node, ...logProps }: LogProps & { readonly node: Node
 					{lastOutput}
 				</pre>
 			)}
-			{state !== null && <StateSummary node={node} state={state} />}
+			{state !== null && <StateSummary node={node} state={state} calls={[...logProps.view.callsOf(node).values()]} />}
+			<FirstMistake node={node} view={logProps.view} />
 		</Card>
+	);
+}
+
+/** In the assignment, shows the first rule that the code breaks. A rare mistake would soon scroll out of view. */
+function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: NodeRecord }) {
+	const calls = [...view.callsOf(node)];
+	const [line, call] =
+		REQUIRED_RULES.map(({ id }) => calls.findLast(([, { mistake }]) => mistake?.rule === id)).find(Boolean) ?? [];
+	if (line?.kind !== "message" || call?.mistake === undefined) return null;
+	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
+	const text = `On ${message}, your code should ${call.mistake.should}.`;
+	return (
+		<p class="bad first-mistake" title={text}>
+			{text}
+		</p>
 	);
 }
 

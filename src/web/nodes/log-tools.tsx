@@ -6,9 +6,12 @@ import { formatClock } from "../common/format.ts";
 import { isIntroduction, type Line, type LineGroup } from "../model/log-lines.ts";
 import { presentationOf } from "../model/message-types.ts";
 import { network } from "../model/network.ts";
-import { type LogProps, textOf } from "./log.tsx";
+import { CallDetails } from "./call-details.tsx";
+import { type LogProps, textOf, wasSentAsCatchUp } from "./log.tsx";
 
-const FILTER_LABELS: Readonly<Record<LineGroup, string>> = {
+type FilterGroup = Exclude<LineGroup, "eviction">;
+
+const FILTER_LABELS: Readonly<Record<FilterGroup, string>> = {
 	prime: "PRIME",
 	ping: "PING and PONG",
 	output: "your output",
@@ -17,6 +20,7 @@ const FILTER_LABELS: Readonly<Record<LineGroup, string>> = {
 };
 const LAST_HOP =
 	"ttl 0 marks the last hop, or an update that a node sends by itself to a peer that may lack the prime.";
+const CATCH_UP = "This PRIME is no announcement: it repeats an earlier one, for a peer that may lack the prime.";
 const BASE_FIELDS = ["msg_type", "msg_id", "msg_forwarder", "msg_originator", "ttl", "data"];
 
 export function LogFilter({ view, redraw }: LogProps) {
@@ -38,7 +42,7 @@ export function LogFilter({ view, redraw }: LogProps) {
 			<button class={view.isPaused ? "paused" : ""} onClick={togglePause}>
 				{view.isPaused ? "Resume logs" : "Pause logs"}
 			</button>
-			{(Object.keys(FILTER_LABELS) as LineGroup[]).filter(isOffered).map((group) => (
+			{(Object.keys(FILTER_LABELS) as FilterGroup[]).filter(isOffered).map((group) => (
 				<label key={group}>
 					<input type="checkbox" checked={!view.hiddenGroups.has(group)} onChange={() => toggleGroup(group)} />
 					{FILTER_LABELS[group]}
@@ -51,9 +55,11 @@ export function LogFilter({ view, redraw }: LogProps) {
 
 export function SelectedRow({ view, redraw }: LogProps) {
 	if (view.selection === null) {
-		return <p class="selection soft">Select a row to follow that message through all logs.</p>;
+		const more = network.cluster?.assignment == null ? "" : ", and to see what your code did with it";
+		return <p class="selection soft">{`Select a row to follow that message through all logs${more}.`}</p>;
 	}
 	const { node, line } = view.selection;
+	const call = view.callsOf(node).get(line);
 	const close = (): void => {
 		view.resume();
 		redraw();
@@ -66,6 +72,9 @@ export function SelectedRow({ view, redraw }: LogProps) {
 				{line.kind === "message" && <Explanation message={line} />}
 			</p>
 			<code>{line.kind === "message" ? toJson(line) : textOf(line)}</code>
+			{line.kind === "message" && call !== undefined && (
+				<CallDetails message={line} call={call} lines={view.allLinesOf(node)} />
+			)}
 		</div>
 	);
 }
@@ -76,6 +85,7 @@ function formatTime({ timestamp }: Line): string {
 
 function describeAction(line: Line): string {
 	if (line.kind === "fault") return "logged a protocol violation";
+	if (line.kind === "eviction") return "removed a peer from its list";
 	if (line.kind === "message") {
 		return line.received
 			? `received this from ${network.nameOf(line.from)}`
@@ -83,6 +93,7 @@ function describeAction(line: Line): string {
 	}
 	const { message, is_error: isError } = line;
 	const cause = message && ` while handling a ${message.msg_type} from ${network.nameOf(message.msg_forwarder)}`;
+	if (line.is_notice === true) return `overruled your code${cause ?? ""}`;
 	return `${isError ? "reported this error" : "printed this"}${cause ?? ""}`;
 }
 
@@ -94,9 +105,10 @@ function Explanation({ message }: { readonly message: Message }) {
 	if (find === undefined && isIntroduction(message)) {
 		return <>{`Every node knows the prime for 2, so this PRIME only introduces ${network.nameOf(msg_originator)}.`}</>;
 	}
+	const purpose = type === "PRIME" && message.ttl === 0 ? LAST_HOP : `A ${type} ${presentationOf(type).purpose}.`;
 	return (
 		<>
-			{type === "PRIME" && message.ttl === 0 ? LAST_HOP : `A ${type} ${presentationOf(type).purpose}.`}{" "}
+			{wasSentAsCatchUp(message) ? CATCH_UP : purpose}{" "}
 			{find !== undefined && (
 				<a href="#gossip" onClick={() => void (network.replayedKey = findKey(find))}>
 					Replay

@@ -1,20 +1,22 @@
 // The message log on a node's card in the dashboard's "Nodes and logs" view, newest first. A row is a message, a
-// protocol violation, output of the user's code, or a summary of collapsed routine lines. All logs share one filter,
-// pause state and selection (model/log-view.ts). The list is one Tab stop, and the arrow keys select a row within it.
+// protocol violation, an eviction, output of the user's code, or a summary of collapsed routine lines. A message has a
+// second line if the node decided something about it. All logs share one filter, pause state and selection
+// (model/log-view.ts). The list is one Tab stop, and the arrow keys select a row within it.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Message } from "../../status/message-entries.ts";
 import { formatClock, nodeColour } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
-import { groupOf, isIntroduction, type Line } from "../model/log-lines.ts";
+import { groupOf, isCatchUp, isCopyOf, isIntroduction, type Line } from "../model/log-lines.ts";
 import type { LogView } from "../model/log-view.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import type { Row, Summary } from "../model/routine-messages.ts";
+import { isStorm, type Row, type Summary } from "../model/routine-messages.ts";
+import { describeDecisions } from "./decisions.ts";
 import { describeViolation } from "./violations.ts";
 
 const MIN_SCROLL_PX = 4;
 const SHOWN_ID_DIGITS = 4;
-/** How many rows each key moves the selection. */
+/** How many rows each key moves the selection. Collapsed rows are skipped; ArrowRight expands the next one. */
 const KEY_STEPS: Readonly<Record<string, number>> = {
 	ArrowDown: 1,
 	ArrowUp: -1,
@@ -54,9 +56,11 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 	};
 	const onKeyDown = (event: KeyboardEvent): void => {
 		const step = KEY_STEPS[event.key];
-		if (step === undefined) return;
+		if (step === undefined && event.key !== "ArrowRight") return;
 		event.preventDefault();
-		select(rows[Math.max(0, Math.min(rows.length - 1, activeIndex + step))]);
+		if (step === undefined) return select(rows.slice(activeIndex + 1).find(({ kind }) => kind === "summary"));
+		const stops: Row[] = rows.filter(({ kind }) => kind !== "summary");
+		select(stops[Math.max(0, Math.min(stops.length - 1, stops.indexOf(rows[activeIndex]!) + step))]);
 	};
 	const onScroll = (): void => {
 		if (view.isPaused || list.current!.scrollTop < MIN_SCROLL_PX) return;
@@ -64,9 +68,22 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 		redraw();
 	};
 	const activeId = `log-${node.id ?? node.index}-${activeIndex}`;
+	const calls = view.callsOf(node);
+	const newestMistakes = view.newestMistakesOf(node);
+	const countMistakes = (row: Row): number =>
+		(row.kind === "summary" ? row.lines : [row]).filter((line) => calls.get(line)?.mistake !== undefined).length;
+	const drawNotes = (message: Message) => {
+		const decided = describeDecisions(node.decisionsOn(message), message);
+		const should = newestMistakes.has(message) ? calls.get(message)?.mistake?.should : undefined;
+		return [
+			decided !== "" && <span class="note">{decided}</span>,
+			should !== undefined && <span class="note bad">{`your code should ${should}`}</span>,
+		];
+	};
 	const drawRow = (row: Row, index: number) => {
 		const isActive = index === activeIndex;
 		const isSelected = isActive || (row.kind === "message" && view.isSelectedMessage(row));
+		const mistakeCount = countMistakes(row);
 		// The row is selected on mousedown, because a running log may have moved on by the time of the click.
 		return (
 			<div
@@ -74,11 +91,19 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 				id={isActive ? activeId : undefined}
 				role="option"
 				aria-selected={isSelected}
-				class={classes("row", ...stylesOf(row), isActive && "active")}
+				class={classes("row", ...stylesOf(row), mistakeCount > 0 && "mistake", isActive && "active")}
 				onMouseDown={() => select(row)}
 			>
 				<time>{formatClock(row.timestamp).slice(-"00:00".length)}</time>
-				{row.kind === "message" ? <MessageCells message={row} /> : <span class="text">{textOf(row)}</span>}
+				{row.kind === "message" ? (
+					<MessageCells message={row} />
+				) : (
+					<span class="text">
+						{textOf(row)}
+						{mistakeCount > 0 && `; ${mistakeCount} handled wrongly`}
+					</span>
+				)}
+				{row.kind === "message" && drawNotes(row)}
 			</div>
 		);
 	};
@@ -122,14 +147,41 @@ function scrollToSelection(list: HTMLElement): void {
 }
 
 function stylesOf(row: Row): (string | false)[] {
-	if (row.kind !== "message") return [row.kind, row.kind === "output" && row.is_error && "error"];
-	return [row.kind, groupOf(row) === "prime" && !isIntroduction(row) && "find", row.duplicate && "duplicate"];
+	if (row.kind === "output") return [row.kind, row.is_error && "error", row.is_notice === true && "notice"];
+	if (row.kind !== "message") return [row.kind, row.kind === "summary" && isStorm(row) && "storm"];
+	const isRepetition = isIntroduction(row) || wasSentAsCatchUp(row);
+	return [row.kind, groupOf(row) === "prime" && (isRepetition ? "repetition" : "find"), row.duplicate && "duplicate"];
+}
+
+/** For a received PRIME, this also consults the sender's log, if the dashboard has it. */
+export function wasSentAsCatchUp(message: Message): boolean {
+	if (isCatchUp(message)) return true;
+	if (message.type !== "PRIME" || message.ttl > 0 || !message.received) return false;
+	const copies =
+		network.nodes.find(({ id }) => id === message.from)?.entries.filter((line) => isCopyOf(message, line)) ?? [];
+	const sent = copies.filter(({ to, ttl }) => to === message.to && ttl === 0);
+	return sent.length > 0 && sent.every((copy) => copy.isCatchUp);
+}
+
+/** The last hop of a rumour (a test broadcast) has the same fields as an introduction. */
+function isIntro(message: Message): boolean {
+	const { msg_originator, msg_id } = message;
+	return (
+		isIntroduction(message) && !network.rumours.some((each) => each.finder === msg_originator && each.msg_id === msg_id)
+	);
+}
+
+/** The name of a message in the log. PRIMEs that announce nothing are named after their purpose. */
+function nameOf(message: Message): string {
+	if (isIntro(message)) return "intro";
+	return wasSentAsCatchUp(message) ? "catch-up" : message.type;
 }
 
 function MessageCells({ message }: { readonly message: Message }) {
 	const { type, data, about, received, ttl, duplicate } = message;
 	const isPrime = type === "PRIME";
-	const text = [type, data ?? about, duplicate ? "dup" : ""].filter((part) => part !== "").join(" ");
+	const detail = isIntro(message) ? "" : (data ?? about);
+	const text = [nameOf(message), detail, duplicate ? "dup" : ""].filter((part) => part !== "").join(" ");
 	return (
 		<>
 			<span class="peer">
@@ -159,12 +211,13 @@ export function NodeId({ id }: { readonly id: number }) {
 export function textOf(row: Exclude<Row, Message>): string {
 	if (row.kind === "summary") return describeSummary(row);
 	if (row.kind === "output") return row.text;
+	if (row.kind === "eviction") return `evicted ${network.shortNameOf(row.peer)}: silent for too long`;
 	const sender = row.peer === null ? "" : `\u2190 ${network.shortNameOf(row.peer)} `;
-	return sender + describeViolation(row.error.slice(0, 300));
+	return sender + describeViolation(row.error.slice(0, 300)) + (row.hint === "" ? "" : ` (${row.hint})`);
 }
 
-function describeSummary({ lines }: Summary): string {
-	const nameOf = (line: Line): string => (line.kind === "message" ? line.type : "similar lines");
-	const groups = [...Map.groupBy(lines, nameOf)].toSorted(([a], [b]) => a.localeCompare(b));
-	return `+ ${groups.map(([name, group]) => `${group.length} ${name}`).join(", ")}`;
+function describeSummary(summary: Summary): string {
+	const labelOf = (line: Line): string => (line.kind === "message" ? nameOf(line) : "similar lines");
+	const groups = [...Map.groupBy(summary.lines, labelOf)].toSorted(([a], [b]) => a.localeCompare(b));
+	return `${isStorm(summary) ? "message storm:" : "+"} ${groups.map(([name, group]) => `${group.length} ${name}`).join(", ")}`;
 }

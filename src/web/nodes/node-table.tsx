@@ -5,6 +5,7 @@ import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { finderOf } from "./node-state.tsx";
+import { countPeers } from "./peer-list.tsx";
 
 /**
  * The minimum width of the node table. A wide window splits it into several tables side by side, to leave more height
@@ -59,7 +60,7 @@ function StateCells({ node }: { readonly node: NodeRecord }) {
 				<Mersenne exponent={state.biggest_prime} />
 			</td>
 			<td>{finderOf(state)}</td>
-			<td>{state.peers.size}</td>
+			<td>{countPeers(state)}</td>
 		</>
 	);
 }

@@ -63,6 +63,11 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	);
 }
 
+/** How many peers the card lists under "Peers", apart from the evicted ones. */
+export function countPeers(state: ShownState): number {
+	return [...state.peers.keys()].filter((peer) => isDirect(state, peer)).length;
+}
+
 /**
  * Whether the node knows this peer first-hand: it is connected, or its last-seen time comes from a message that it sent
  * directly. Otherwise the node has only heard of it through other nodes.

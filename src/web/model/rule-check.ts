@@ -1,0 +1,89 @@
+// Checks what the student's function did with real messages (`gimps-node cluster --respond`) against the exercise's
+// rules, in the checker's words. Each received message in such a node's log has a `call`: the node's state before it,
+// and the actions that the function returned. Pure functions.
+import { attempt } from "../../common/attempt.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
+import type { RespondCall } from "../../protocol/custom-respond.ts";
+import type { Message as WireMessage } from "../../protocol/respond.ts";
+import type { Message } from "../../status/message-entries.ts";
+import { type Case, situationOf } from "../../teaching/exercise/cases.ts";
+import { type Violation, violationsOf } from "../../teaching/exercise/expectations.ts";
+import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
+import { describeActions, nameOf } from "../../teaching/exercise/words.ts";
+import type { Line } from "./log-lines.ts";
+
+export interface CheckedCall {
+	/** What the node knew before the message; "" if that does not matter. */
+	readonly situation: string;
+	/** Words that complete "Your code ...". */
+	readonly did: string;
+	readonly isRemembered: boolean;
+	readonly violations: readonly Violation[];
+	/** The first violation of a rule that counts for the grade. */
+	readonly mistake: Violation | undefined;
+}
+
+/** Checks each call in a node's log, which is ordered newest first. */
+export function checkCalls(lines: readonly Line[]): Map<Line, CheckedCall> {
+	const checked = new Map<Line, CheckedCall>();
+	const seen = new Set<string>();
+	/** For each msg_id, the originator of a message that the function has remembered. */
+	const remembered = new Map<number, number>();
+	for (const line of lines.toReversed()) {
+		if (line.kind !== "message") continue;
+		const { call, msg_originator_key: signer } = fieldsOf(line.raw);
+		if (call === undefined || !line.received) continue;
+		// The node knows only the duplicates that the function has asked it to remember, so look in the log as well. To a
+		// node, the signed copy of an unsigned PRIME is a new message.
+		const identity = JSON.stringify([line.msg_originator, line.msg_id, signer]);
+		const isDuplicate = line.duplicate || seen.has(identity);
+		const rival = remembered.get(line.msg_id);
+		// The node may be any program, so its `call` may have any form.
+		const result = attempt(() => checkCall(line, call as RespondCall, isDuplicate, rival), undefined);
+		if (result !== undefined) checked.set(line, result);
+		seen.add(identity);
+		if (result?.isRemembered === true) remembered.set(line.msg_id, line.msg_originator);
+	}
+	return checked;
+}
+
+/** `rival` is the originator of a remembered message that had the same msg_id, if there is one. */
+function checkCall(line: Message, call: RespondCall, isDuplicate: boolean, rival: number | undefined): CheckedCall {
+	const { actions, peers, biggest_prime: exponent, biggest_prime_sender: finder } = call;
+	const message = line.raw as WireMessage;
+	const testCase: Case = {
+		rule: "alive",
+		input: message,
+		earlier: isDuplicate ? [message] : [],
+		id: line.to,
+		peers,
+		silences: [],
+		largest: { exponent, finder },
+	};
+	const isRemembered = actions.some((action) => action.do === "remember");
+	// A function that remembers messages, but skips a new one with a known msg_id, breaks only the rule on duplicates.
+	const isSkipped = !isDuplicate && !isRemembered && rival !== undefined && rival !== line.msg_originator;
+	const violations = violationsOf(testCase, actions).map((violation): Violation =>
+		isSkipped
+			? { ...violation, rule: "duplicate", should: `${violation.should}, since it is not a duplicate` }
+			: violation,
+	);
+	const mistake = violations.find(({ rule }) => REQUIRED_RULES.some(({ id }) => id === rule));
+	return {
+		situation: isSkipped
+			? `It is new, although a message from ${nameOf(rival)} had the same msg_id`
+			: situationOf(testCase),
+		isRemembered,
+		did: describeActions({
+			name: "respond",
+			node: line.to,
+			message,
+			actions,
+			wrongValues: [],
+			printed: [],
+			error: null,
+		}),
+		violations,
+		mistake,
+	};
+}

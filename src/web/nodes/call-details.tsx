@@ -1,0 +1,42 @@
+// In the assignment, explains the selected message below the logs: what the student's code did with it, beside what
+// the rules require.
+import type { Message } from "../../status/message-entries.ts";
+import { ALL_RULES } from "../../teaching/exercise/rules.ts";
+import { isCausedBy, type Line } from "../model/log-lines.ts";
+import type { CheckedCall } from "../model/rule-check.ts";
+
+const MAX_VIOLATIONS = 3;
+
+interface CallDetailsProps {
+	readonly message: Message;
+	readonly call: CheckedCall;
+	/** All lines of the node's log. */
+	readonly lines: readonly Line[];
+}
+
+export function CallDetails({ message, call: { situation, did, violations }, lines }: CallDetailsProps) {
+	const output = lines.filter((line) => line.kind === "output").filter((line) => isCausedBy(line, message));
+	const error = did === "did nothing" ? output.find((line) => line.is_error) : undefined;
+	const notices = output.filter((line) => line.is_notice === true).map(({ text }) => text);
+	const firstOfEachRule = [...Map.groupBy(violations, ({ rule }) => rule).values()].map((group) => group[0]!);
+	return (
+		<dl class="facts call">
+			{situation !== "" && [<dt>Context</dt>, <dd>{`${situation}.`}</dd>]}
+			<dt>Your code</dt>
+			<dd>{error === undefined ? `${did}.` : `failed: ${error.text}`}</dd>
+			{notices.length > 0 && [<dt>Overruled</dt>, <dd>{`${notices.join("; ")}.`}</dd>]}
+			{violations.length === 0 && notices.length === 0 && [<dt>The rules</dt>, <dd>require nothing else.</dd>]}
+			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map(({ rule, should }) => {
+				const index = ALL_RULES.findIndex(({ id }) => id === rule);
+				const { text, isOurs } = ALL_RULES[index]!;
+				return [
+					<dt>It should</dt>,
+					<dd>
+						<b class={isOurs === true ? "" : "bad"}>{`${should}.`}</b>{" "}
+						<span class="soft">{`${isOurs === true ? "Bonus rule" : `Rule ${index + 1}`}: ${text}`}</span>
+					</dd>,
+				];
+			})}
+		</dl>
+	);
+}
