@@ -66,6 +66,7 @@ function actionsFor(respond: Respond): Set<Action>[] {
 
 it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
 	expect(actionsFor(load(STYLES[style]!))).toEqual(actionsFor(sample));
+	expect(notices).toEqual([]);
 });
 
 it("a solution whose memory is full still detects duplicates", () => {
