@@ -157,7 +157,7 @@ it("values that an older node or another program does not report are shown as un
 	expect((await status([OLDER_STATES["2fa68cd"]])).slice(0, 4)).toMatchInlineSnapshot(`
 		[
 		  "Largest prime  2^4423 - 1 (1,332 digits), found by 5001 Lehmer",
-		  "This node      5001 Lehmer is searching: M9689 LL 10.00 %, 1 s to go",
+		  "This node      5001 Lehmer is searching",
 		  "Peers          5002",
 		  "Work done      3 tests since startup",
 		]

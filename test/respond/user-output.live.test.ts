@@ -65,7 +65,7 @@ test.each([
 		{ text: "error: secret", is_error: true },
 		{ text: expect.stringMatching(`^${name}:15: .*secret`), is_error: true },
 	]);
-	expect(output.length).toBeLessThanOrEqual(43);
+	expect(output.filter((line) => line.is_notice !== true).length).toBeLessThanOrEqual(43);
 	expect(output.some(({ text }) => /\d+ lines omitted/.test(text))).toBe(true);
 	expect(fields.map((field) => field.name)).toEqual(["count", "seen", "cycle", "huge", "odd"]);
 	expect(fields.slice(0, 2)).toMatchObject([{ value: "7" }, { value: expect.stringContaining("100000 items: 0, 1") }]);

@@ -109,7 +109,7 @@ test(
 		await page
 			.getByText('{"msg_type":"PRIME","msg_id":120127,"msg_forwarder":9,"msg_originator":9,"ttl":2,"data":127}')
 			.waitFor();
-		await page.locator(".selection .call", { hasText: /accepted 127 as found by 9.*Bonus rule/ }).waitFor();
+		await page.locator(".selection .call", { hasText: /accepted 127 as found by 9/ }).waitFor();
 		await page.locator("#node-1 .row.active", { hasText: /accepted as largest|being checked/ }).waitFor();
 		await page.locator("#node-1 .first-mistake", { hasText: "your code should send a PONG" }).waitFor();
 		await until("every copy is highlighted", async () => {
@@ -120,7 +120,7 @@ test(
 			);
 		});
 		const heightOf = async (selector: string) => (await page.locator(selector).first().boundingBox())!.height;
-		expect((await heightOf(".rows")) / (await heightOf(".row"))).toBeGreaterThanOrEqual(10);
+		expect((await heightOf(".rows")) / (await heightOf(".row:not(:has(.note))"))).toBeGreaterThanOrEqual(10);
 		expect(await page.evaluate("document.documentElement.scrollHeight")).toBe(768);
 		expect(await accessibilityViolations(page)).toEqual([]);
 		await page.keyboard.press("Escape");

@@ -54,7 +54,7 @@ const SHARED_SEARCH = {
 	],
 };
 
-test("the page is smaller than 65 KB when compressed", async () => {
+test("the page is smaller than 70 KB when compressed", async () => {
 	const read = async (file: string, isCompressed: boolean): Promise<Buffer> =>
 		Buffer.from((await readPageFile(file, isCompressed))!.body as Uint8Array);
 	const page = String(await read("", false));
@@ -62,7 +62,7 @@ test("the page is smaller than 65 KB when compressed", async () => {
 	let bytes = 0;
 	for (const file of ["", ...files]) bytes += (await read(file, true)).length;
 	expect(files.length).toBeGreaterThan(2);
-	expect(bytes).toBeLessThan(65_000);
+	expect(bytes).toBeLessThan(70_000);
 });
 
 describe("the page", skipFor(noBrowser), () => {

@@ -3,7 +3,7 @@ import type { Message } from "../../status/message-entries.ts";
 import { groupOf, isCopyOf, type Line, type LineGroup } from "./log-lines.ts";
 import type { NodeRecord } from "./node-record.ts";
 import { type Row, summarise } from "./routine-messages.ts";
-import { checkCalls, type CheckedCall } from "./rule-check.ts";
+import type { checkCalls, CheckedCall } from "./rule-check.ts";
 
 /**
  * The most rows that a live log renders: a little more than fits on a large screen. Scrolling pauses the log, which
@@ -14,6 +14,8 @@ const MAX_LIVE_ROWS = 50;
 export class LogView {
 	readonly hiddenGroups = new Set<LineGroup>(["extension"]);
 	isPaused = false;
+	/** Null until the page has loaded rule-check.ts. */
+	checkCalls: typeof checkCalls | null = null;
 	selection: { readonly node: NodeRecord; readonly line: Line } | null = null;
 	/** Each node's lines when the view was last drawn, so that a pause freezes exactly what the user saw. */
 	readonly #drawn = new WeakMap<NodeRecord, readonly Line[]>();
@@ -51,8 +53,9 @@ export class LogView {
 
 	/** In the assignment, what the student's code did with each message in the node's log. Otherwise empty. */
 	callsOf(node: NodeRecord): ReadonlyMap<Line, CheckedCall> {
+		if (this.checkCalls === null) return new Map();
 		const lines = this.allLinesOf(node);
-		if (!this.#calls.has(lines)) this.#calls.set(lines, checkCalls(lines));
+		if (!this.#calls.has(lines)) this.#calls.set(lines, this.checkCalls(lines));
 		return this.#calls.get(lines)!;
 	}
 

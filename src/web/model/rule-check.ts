@@ -1,6 +1,7 @@
 // Checks what the student's function did with real messages (`gimps-node cluster --respond`) against the exercise's
 // rules, in the checker's words. Each received message in such a node's log has a `call`: the node's state before it,
-// and the actions that the function returned. Pure functions.
+// and the actions that the function returned. Pure functions. The page loads this file only in the
+// assignment, because the checker is large.
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import type { RespondCall } from "../../protocol/custom-respond.ts";
@@ -8,9 +9,16 @@ import type { Message as WireMessage } from "../../protocol/respond.ts";
 import type { Message } from "../../status/message-entries.ts";
 import { type Case, situationOf } from "../../teaching/exercise/cases.ts";
 import { type Violation, violationsOf } from "../../teaching/exercise/expectations.ts";
-import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
+import { ALL_RULES } from "../../teaching/exercise/rules.ts";
 import { describeActions, nameOf } from "../../teaching/exercise/words.ts";
 import type { Line } from "./log-lines.ts";
+
+export interface BrokenRule extends Violation {
+	/** The rule's number in the rules panel. */
+	readonly number: number;
+	readonly text: string;
+	readonly isBonus: boolean;
+}
 
 export interface CheckedCall {
 	/** What the node knew before the message; "" if that does not matter. */
@@ -18,9 +26,9 @@ export interface CheckedCall {
 	/** Words that complete "Your code ...". */
 	readonly did: string;
 	readonly isRemembered: boolean;
-	readonly violations: readonly Violation[];
+	readonly violations: readonly BrokenRule[];
 	/** The first violation of a rule that counts for the grade. */
-	readonly mistake: Violation | undefined;
+	readonly mistake: BrokenRule | undefined;
 }
 
 /** Checks each call in a node's log, which is ordered newest first. */
@@ -68,7 +76,7 @@ function checkCall(line: Message, call: RespondCall, isDuplicate: boolean, rival
 			? { ...violation, rule: "duplicate", should: `${violation.should}, since it is not a duplicate` }
 			: violation,
 	);
-	const mistake = violations.find(({ rule }) => REQUIRED_RULES.some(({ id }) => id === rule));
+	const broken = violations.map(withRule);
 	return {
 		situation: isSkipped
 			? `It is new, although a message from ${nameOf(rival)} had the same msg_id`
@@ -83,7 +91,13 @@ function checkCall(line: Message, call: RespondCall, isDuplicate: boolean, rival
 			printed: [],
 			error: null,
 		}),
-		violations,
-		mistake,
+		violations: broken,
+		mistake: broken.find(({ isBonus }) => !isBonus),
 	};
+}
+
+function withRule(violation: Violation): BrokenRule {
+	const index = ALL_RULES.findIndex(({ id }) => id === violation.rule);
+	const { text, isOurs } = ALL_RULES[index]!;
+	return { ...violation, number: index + 1, text, isBonus: isOurs === true };
 }

@@ -1,7 +1,6 @@
 // In the assignment, explains the selected message below the logs: what the student's code did with it, beside what
 // the rules require.
 import type { Message } from "../../status/message-entries.ts";
-import { ALL_RULES } from "../../teaching/exercise/rules.ts";
 import { isCausedBy, type Line } from "../model/log-lines.ts";
 import type { CheckedCall } from "../model/rule-check.ts";
 
@@ -26,17 +25,13 @@ export function CallDetails({ message, call: { situation, did, violations }, lin
 			<dd>{error === undefined ? `${did}.` : `failed: ${error.text}`}</dd>
 			{notices.length > 0 && [<dt>Overruled</dt>, <dd>{`${notices.join("; ")}.`}</dd>]}
 			{violations.length === 0 && notices.length === 0 && [<dt>The rules</dt>, <dd>require nothing else.</dd>]}
-			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map(({ rule, should }) => {
-				const index = ALL_RULES.findIndex(({ id }) => id === rule);
-				const { text, isOurs } = ALL_RULES[index]!;
-				return [
-					<dt>It should</dt>,
-					<dd>
-						<b class={isOurs === true ? "" : "bad"}>{`${should}.`}</b>{" "}
-						<span class="soft">{`${isOurs === true ? "Bonus rule" : `Rule ${index + 1}`}: ${text}`}</span>
-					</dd>,
-				];
-			})}
+			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map(({ should, number, text, isBonus }) => [
+				<dt>It should</dt>,
+				<dd>
+					<b class={isBonus ? "" : "bad"}>{`${should}.`}</b>{" "}
+					<span class="soft">{`${isBonus ? "Bonus rule" : `Rule ${number}`}: ${text}`}</span>
+				</dd>,
+			])}
 		</dl>
 	);
 }

@@ -2,7 +2,6 @@
 // its card shows only what the other nodes have observed of it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { sum } from "../../common/sum.ts";
-import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, timeSince } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -89,12 +88,12 @@ export function NodeCard({ node, ...logProps }: LogProps & { readonly node: Node
 
 /** In the assignment, shows the first rule that the code breaks. A rare mistake would soon scroll out of view. */
 function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: NodeRecord }) {
-	const calls = [...view.callsOf(node)];
-	const [line, call] =
-		REQUIRED_RULES.map(({ id }) => calls.findLast(([, { mistake }]) => mistake?.rule === id)).find(Boolean) ?? [];
-	if (line?.kind !== "message" || call?.mistake === undefined) return null;
+	const newestFirst = [...view.callsOf(node)].toReversed();
+	const mistakes = newestFirst.flatMap(([line, { mistake }]) => (mistake === undefined ? [] : { ...mistake, line }));
+	const [{ line, should } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
+	if (line?.kind !== "message") return null;
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
-	const text = `On ${message}, your code should ${call.mistake.should}.`;
+	const text = `On ${message}, your code should ${should}.`;
 	return (
 		<p class="bad first-mistake" title={text}>
 			{text}

@@ -39,6 +39,12 @@ export function showCard(node: NodeRecord): void {
 	if (!chosen.includes(node)) choice = [...chosen, node].slice(-MAX_CARDS);
 }
 
+/** If the server is lost meanwhile, the logs do without the rules. The header reports the loss. */
+async function loadRuleCheck(): Promise<void> {
+	const module = await import("../model/rule-check.ts").catch(() => null);
+	view.checkCalls ??= module?.checkCalls ?? null;
+}
+
 export function Nodes() {
 	const redraw = useRedraw();
 	const [all, chosen] = [allNodes(), chosenNodes()];
@@ -52,6 +58,10 @@ export function Nodes() {
 		addEventListener("keydown", onKeyDown);
 		return () => removeEventListener("keydown", onKeyDown);
 	}, []);
+	const isAssignment = network.cluster?.assignment != null;
+	useEffect(() => {
+		if (isAssignment && !network.isServerLost) void loadRuleCheck().then(redraw);
+	}, [isAssignment, network.isServerLost]);
 	const toggle = (node: NodeRecord): void => {
 		if (chosen.includes(node)) choice = chosen.filter((other) => other !== node);
 		else showCard(node);
