@@ -1,7 +1,7 @@
 // Renders the checker's report on a student's solution (which rules pass, and what to fix next) for the terminal: for
 // `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
-import { ALL_RULES, isFinished, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
+import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, withCheckNote } from "../../teaching/exercise/rules.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";
 import { labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";
@@ -21,7 +21,7 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 	const lines = ALL_RULES.flatMap((rule) => {
 		const status = report.statuses[rule.id];
 		const mark = status === "fails" && !REQUIRED_RULES.includes(rule) ? paint.dim("open") : marks[status];
-		return status === "absent" ? [] : `  ${mark} ${labelOf(rule)} ${rule.text}`;
+		return status === "absent" ? [] : `  ${mark} ${labelOf(rule)} ${withCheckNote(rule.text, status)}`;
 	});
 	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...(report.isGraded ? lines : [])];
 }

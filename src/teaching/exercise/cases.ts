@@ -146,6 +146,23 @@ export const CASES: readonly Case[] = [
 	unlike(STALE, "after 3 s of silence, but not after 9.5 s", { rule: "keep", silences: [3, 60, 9.5] }),
 ];
 
+/**
+ * Returns the control for a case with a message: the same message is plainly new, and the node's largest prime has this
+ * exponent.
+ */
+export function controlOf({ rule, input, id }: Case, exponent: number): Case {
+	const message = input as Message;
+	const isOwn = message.msg_originator === id;
+	return simplest(rule, isOwn ? { ...message, msg_originator: STRANGER } : message, knowing(exponent));
+}
+
+/** Replaces the PINGs of a case with PRIMEs that have the same originators and ids. The last prime is the largest. */
+export function asPrimes({ rule, input, earlier }: Case): Case {
+	const convert = ({ msg_originator, msg_id }: Message, data: number): Message =>
+		prime({ msg_originator, msg_id, msg_forwarder: C, data });
+	return simplest(rule, convert(input as Message, 31), { earlier: earlier.map((message) => convert(message, 3)) });
+}
+
 export function isDuplicate(message: Message, { earlier }: Case): boolean {
 	return earlier.some((other) => other.msg_originator === message.msg_originator && other.msg_id === message.msg_id);
 }

@@ -79,7 +79,7 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 	});
 }
 
-function effectsOf(actions: CallRecord["actions"]) {
+export function effectsOf(actions: CallRecord["actions"]) {
 	return {
 		alive: actions.flatMap((action) => (action.do === "hear" ? action.peer : [])),
 		accepted: actions.findLast((action) => action.do === "believe"),

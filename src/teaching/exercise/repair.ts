@@ -2,11 +2,12 @@
 // makes one small change to a copy of the student's code, and checks the rules again. A change counts as a repair only
 // if it fixes that rule without breaking another, so the hints based on it are never guesses. The changes come from
 // tables of typical mistakes, called slips.
-import { checkRules, type Evidence, passes, runCase, type Verdict } from "./check-rules.ts";
+import { checkRules, type Evidence, type Verdict } from "./check-rules.ts";
 import { stepFor } from "./functions.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
 import type { Program } from "./program.ts";
 import { ALL_RULES, type RuleId } from "./rules.ts";
+import { passes, runCase } from "./trial.ts";
 
 export interface Repair {
 	readonly line: number;
@@ -176,7 +177,7 @@ export async function findRepair(
 	if (evidence === null) return null;
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
-	// Collect the rules whose status is unknown, because a prerequisite fails or the student's code threw. An edit after
+	// Collect the rules whose status is unknown, because the student's code does too little or threw. An edit after
 	// which one of them fails is rejected: it may have traded one mistake for another, or merely skipped the line that
 	// threw.
 	const isUnknown = (id: RuleId): boolean => statuses[id] === "waits" || evidence.call.error !== null;

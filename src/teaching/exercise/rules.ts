@@ -14,16 +14,19 @@ export interface Rule {
 	readonly checks: readonly CheckId[];
 	/** The level of `gimps-node judge` that covers this rule. */
 	readonly level: number;
-	/** The rules that have to hold before this one can be checked. */
-	readonly needs?: readonly RuleId[];
+	/**
+	 * The more basic rules. If one of them fails, this rule is checked only if the code does enough to show it
+	 * (attribution.ts).
+	 */
+	readonly buildsOn?: readonly RuleId[];
 	/** Set for a bonus rule, which goes beyond the original exercise. */
 	readonly isOurs?: true;
 	/** The routine that the rule tests. The rule applies only if the student's file defines it. */
 	readonly routine?: Routine;
 }
 
-const ORIGINAL_IDS = ["alive", "pong", "accept", "learn", "forward", "ttl", "copy", "duplicate"] as const;
-export type RuleId = (typeof ORIGINAL_IDS)[number] | "not-back" | "ping" | "evict" | "keep";
+type OriginalId = "alive" | "pong" | "accept" | "learn" | "forward" | "ttl" | "copy" | "duplicate";
+export type RuleId = OriginalId | "not-back" | "ping" | "evict" | "keep";
 
 /** The rules for `respond`. */
 export const RULES: readonly Rule[] = [
@@ -47,28 +50,28 @@ export const RULES: readonly Rule[] = [
 		text: "The copy has ttl \u2212 1. Nothing is forwarded at ttl 0.",
 		level: 4,
 		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
-		needs: ["forward"],
+		buildsOn: ["forward"],
 	},
 	{
 		id: "copy",
 		text: "Forwarding changes only ttl and msg_forwarder.",
 		level: 4,
 		checks: ["forward-id", "forward-originator", "forward-forwarder"],
-		needs: ["forward"],
+		buildsOn: ["forward"],
 	},
 	{
 		id: "duplicate",
 		text: "A duplicate only shows that its sender is alive.",
 		level: 4,
 		checks: ["duplicate-counts", "once", "once-from-others", "ping-once", "same-id"],
-		needs: ["alive", "pong", "forward"],
+		buildsOn: ["alive", "pong", "forward"],
 	},
 	{
 		id: "not-back",
 		text: "No copy goes back to its sender or finder; a finder ignores one that does.",
 		level: 4,
 		checks: ["not-back", "not-to-originator", "own-back"],
-		needs: ORIGINAL_IDS,
+		buildsOn: ["forward"],
 		isOurs: true,
 	},
 ];
@@ -93,7 +96,7 @@ export const HARD_RULES: readonly Rule[] = [
 		text: "All other peers are kept.",
 		level: 3,
 		checks: ["not-too-soon"],
-		needs: ["evict"],
+		buildsOn: ["evict"],
 		routine: "evict_stale_peers",
 	},
 ];
@@ -105,11 +108,16 @@ export const REQUIRED_RULES = RULES.filter(({ isOurs }) => isOurs !== true);
 export const DONE = `Done: ${REQUIRED_RULES.length} of ${REQUIRED_RULES.length}.`;
 
 /**
- * A rule's status. "waits" means that a prerequisite rule does not pass, and "absent" that the file lacks the rule's
- * routine.
+ * A rule's status. "waits" means that the rule was not checked, because the code does too little to show it.
+ * "absent" means that the file lacks the rule's routine.
  */
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
+
+/** A rule's text for a list of rules, which says so if the rule was not checked. */
+export function withCheckNote(text: string, status: Status | undefined): string {
+	return status === "waits" ? `${text} (not checked)` : text;
+}
 
 /**
  * Returns the failing rule that the student should work on next. The bonus rule is chosen only if no other rule fails.
@@ -150,7 +158,8 @@ const TOP_LEVEL = 7;
 
 export function gradeOf(statuses: Statuses): Grade {
 	const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent");
-	const unmet = rules.filter(({ id }) => statuses[id] === "fails");
+	// The bonus rule limits the level only once it is the student's next step.
+	const unmet = rules.filter(({ id, isOurs }) => statuses[id] === "fails" && (!isOurs || isFinished(statuses)));
 	return {
 		level: Math.min(TOP_LEVEL, ...unmet.map(({ level }) => level - 1)),
 		rules: rules.map(({ id }) => statuses[id] === "holds"),

@@ -5,7 +5,7 @@ import { ALL_RULES, isFinished, REQUIRED_RULES, type Rule, type Status } from ".
 import { formatIdentity } from "./identity.ts";
 import { headingOf, type Row, verdictOf } from "./report.ts";
 
-/** The mark for each status. A rule that "waits" was not checked, because it needs one that fails. */
+/** The mark for each status. A rule that "waits" was not checked, because the code does too little to show it. */
 export const TICKS: Readonly<Record<Status, string>> = {
 	holds: "\u2713",
 	fails: "\u2717",

@@ -3,7 +3,14 @@
 import type { ComponentChildren } from "preact";
 import { formatInt } from "../common/format.ts";
 import { type Score, TARGETS } from "../../teaching/exercise/challenge.ts";
-import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "../../teaching/exercise/rules.ts";
+import {
+	firstFailing,
+	HARD_RULES,
+	type Rule,
+	RULES,
+	type Statuses,
+	withCheckNote,
+} from "../../teaching/exercise/rules.ts";
 
 interface RulesProps {
 	/** The status of each rule; null until there is a result. */
@@ -17,7 +24,7 @@ export function Rules({ statuses, onHardMode }: RulesProps) {
 		<Item key={id} isMet={statuses?.[id] === "holds"} isCurrent={id === current?.id}>
 			{isOurs && <b title="This rule is not in the original exercise.">Bonus: </b>}
 			{routine !== undefined && <code>{routine}: </code>}
-			{text}
+			{withCheckNote(text, statuses?.[id])}
 		</Item>
 	);
 	const written = HARD_RULES.filter(({ id }) => statuses !== null && statuses[id] !== "absent");

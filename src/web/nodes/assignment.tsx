@@ -20,7 +20,10 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 							aria-readonly="true"
 							onClick={(event) => event.preventDefault()}
 						/>
-						<span>{`${isBonus ? "Bonus:" : `${index + 1}.`} ${text}`}</span>
+						<span>
+							{`${isBonus ? "Bonus:" : `${index + 1}.`} ${text}`}
+							{status === "waits" && " (not checked)"}
+						</span>
 					</label>
 				))}
 			</fieldset>
