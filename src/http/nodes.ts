@@ -10,6 +10,7 @@ import { cachedLookup } from "../platform/dns.ts";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
 import { type Fields, fieldsOf, listOf } from "../common/loose-json.ts";
 import type { Password } from "../common/password.ts";
+import { SilenceTimer } from "./silence-timer.ts";
 
 export interface NodeAddress {
 	/** URL of the node's HTTP server, such as http://127.0.0.1:9001. */
@@ -177,7 +178,7 @@ export class WatchedNodes {
 		};
 		while (!stop.aborted) {
 			const connection = new AbortController();
-			const silenceTimer = setTimeout(() => connection.abort(), MAX_SILENCE_MS);
+			const silenceTimer = new SilenceTimer(MAX_SILENCE_MS, () => connection.abort());
 			try {
 				const headers = {
 					accept: "text/event-stream",
@@ -191,7 +192,7 @@ export class WatchedNodes {
 				this.#publish(node, "reach", { reachable: true, reason: null });
 				const parser = createParser({ onEvent, maxBufferSize: MAX_EVENT_CHARACTERS });
 				for await (const text of answer.setEncoding("utf8")) {
-					silenceTimer.refresh();
+					silenceTimer.restart();
 					parser.feed(text);
 				}
 				throw new Error("it ended the stream");
@@ -203,7 +204,7 @@ export class WatchedNodes {
 					this.#publish(node, "reach", { reachable: false, reason });
 				}
 			} finally {
-				clearTimeout(silenceTimer);
+				silenceTimer.stop();
 				connection.abort();
 			}
 			await delay(delayMs, undefined, { signal: stop }).catch(() => {});

@@ -3,6 +3,7 @@
 import type { Duplex } from "node:stream";
 import { attempt } from "../../common/attempt.ts";
 import type { Rate } from "../../common/token-bucket.ts";
+import { SilenceTimer } from "../../http/silence-timer.ts";
 import { MAX_LINE_BYTES, readLines } from "./lines.ts";
 import { HEARTBEAT_INTERVAL_MS, MAX_CLASS_LINE_BYTES, type StudentMessage, type TeacherMessage } from "./messages.ts";
 
@@ -41,12 +42,12 @@ export class StudentConnection {
 	 */
 	constructor(socket: Duplex, { onMessage, onFlood }: ConnectionEvents) {
 		this.#socket = socket;
-		const idleTimer = setTimeout(() => this.close(), IDLE_TIMEOUT_MS).unref();
+		const idleTimer = new SilenceTimer(IDLE_TIMEOUT_MS, () => this.close());
 		const heartbeat = setInterval(() => this.#sendHeartbeat(), HEARTBEAT_INTERVAL_MS).unref();
-		socket.on("error", () => {}).on("data", () => idleTimer.refresh());
+		socket.on("error", () => {}).on("data", () => idleTimer.restart());
 		this.closed = new Promise((resolve) => socket.once("close", resolve));
 		void this.closed.then(() => {
-			clearTimeout(idleTimer);
+			idleTimer.stop();
 			clearInterval(heartbeat);
 			return this.listening.resolve(false);
 		});

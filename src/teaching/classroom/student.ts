@@ -12,6 +12,7 @@ import { text as readText } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Address } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
+import { SilenceTimer } from "../../http/silence-timer.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
 import { waitForExit } from "../../cluster/node-process.ts";
@@ -106,22 +107,22 @@ class Student {
 	async attend(socket: Socket, request: JoinRequest): Promise<void> {
 		this.#socket = socket;
 		socket.on("error", () => {});
-		const silence = setTimeout(() => socket.destroy(), TEACHER_SILENCE_MS);
-		socket.on("data", () => silence.refresh());
+		const silence = new SilenceTimer(TEACHER_SILENCE_MS, () => socket.destroy());
+		socket.on("data", () => silence.restart());
 		let hasHeartbeats = false;
 		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
 			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
 			hasHeartbeats ||= message?.type === "heartbeat";
 			// Disable the silence timeout if no heartbeat came before the welcome: the teacher then runs an earlier release,
 			// which sends none.
-			if (message?.type === "welcome" && !hasHeartbeats) clearTimeout(silence);
+			if (message?.type === "welcome" && !hasHeartbeats) silence.stop();
 			this.#handleMessage(message);
 		});
 		sendMessage(socket, this.#id === 0 ? request : { ...request, id: this.#id });
 		const heartbeat = setInterval(() => socket.write("\n"), HEARTBEAT_INTERVAL_MS);
 		await new Promise((resolve) => socket.once("close", resolve));
 		clearInterval(heartbeat);
-		clearTimeout(silence);
+		silence.stop();
 		this.#translator?.disconnect();
 		// Exit if the server never answered, since it cannot be a class. The student may have given an ordinary node's
 		// port, which closes the connection silently.

@@ -20,7 +20,8 @@ export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();
 	useEffect(() => {
 		const load = async (): Promise<void> => {
-			const response = await fetch(serverUrl("visitors"));
+			// Without a timeout, requests on dead connections would use up the six that a browser allows for a host.
+			const response = await fetch(serverUrl("visitors"), { signal: AbortSignal.timeout(2 * URL_CHECK_INTERVAL_MS) });
 			if (response.status === 404) clearInterval(timer);
 			if (!response.ok) return;
 			const body = (await response.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };

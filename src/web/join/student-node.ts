@@ -2,6 +2,7 @@
 // class has admitted the student and there is a function to run. It relays the node's link events over one WebSocket to
 // the teacher's program, and reports the student's progress there (see src/teaching/classroom/messages.ts). After an
 // interruption it reconnects, and asks for the same node id again.
+import { SilenceTimer } from "../../http/silence-timer.ts";
 import {
 	CLASS_VERSION,
 	HEARTBEAT_INTERVAL_MS,
@@ -91,7 +92,7 @@ export class StudentNode {
 		// Drops this connection and schedules a new one. It also runs after a silence, because a browser may take minutes
 		// to notice a dead connection after a change of network.
 		const giveUp = (): void => {
-			clearTimeout(silence);
+			silence.stop();
 			listening.abort();
 			socket.close();
 			this.#stopWorker();
@@ -99,7 +100,7 @@ export class StudentNode {
 			this.onChange();
 			if (!this.#isRefused) setTimeout(() => this.#connect(), RECONNECT_DELAY_MS);
 		};
-		let silence = setTimeout(giveUp, TEACHER_SILENCE_MS);
+		const silence = new SilenceTimer(TEACHER_SILENCE_MS, giveUp);
 		const onOpen = (): void => {
 			const joins = {
 				type: "joins",
@@ -111,8 +112,7 @@ export class StudentNode {
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		};
 		const onMessage = ({ data }: MessageEvent): void => {
-			clearTimeout(silence);
-			silence = setTimeout(giveUp, TEACHER_SILENCE_MS);
+			silence.restart();
 			this.#handleMessage(JSON.parse(String(data)) as TeacherMessage);
 		};
 		socket.addEventListener("open", onOpen, { signal });

@@ -19,8 +19,8 @@ export async function reasonOf(response: Response): Promise<string> {
 }
 
 /**
- * Returns why the event stream is refused, or "" if it is not. EventSource gives no reason, so the request is repeated
- * with fetch(). That also makes the browser prompt for a new password, which it does not do for a worker's request.
+ * Returns why the event stream is refused, or "" if it is not. The page repeats the request itself, because that makes
+ * the browser prompt for a new password, which it does not do for a worker's request.
  */
 export async function whyStreamIsRefused(): Promise<string> {
 	const response = await fetch(serverUrl("nodes/events")).catch(() => null);
