@@ -27,6 +27,11 @@ export abstract class ClusterConditions {
 		return this.members.filter(({ process }) => process !== null);
 	}
 
+	/** The nodes that were killed, or that have crashed and await their restart. */
+	get down(): Member[] {
+		return this.members.filter(({ isKilled, restartsAt }) => isKilled || restartsAt !== null);
+	}
+
 	state(): ClusterState {
 		const { delay_ms, is_paused, cut } = this.#conditions;
 		const nodes = this.members.map(({ port, process, restartsAt, endedAt, stderrTail }) => ({

@@ -7,7 +7,8 @@ export const ASSIGNMENT_VARIABLE = "GIMPS_ASSIGNMENT";
 
 /** What a node sends to its cluster. `at` is FILE:LINE, or only FILE if the line is unknown. */
 export type RespondReport =
-	| { readonly type: "respond"; readonly event: "loaded" }
+	/** The node has loaded the file at its start, or after a save. Nodes that run the same code have the same `version`. */
+	| { readonly type: "respond"; readonly event: "started" | "loaded"; readonly version: number }
 	| {
 			readonly type: "respond";
 			readonly event: "load-failed" | "call-failed";

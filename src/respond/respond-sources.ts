@@ -15,6 +15,11 @@ export class SourceFiles {
 		return [...this.#stamps.keys()];
 	}
 
+	/** When any of the files last changed, in Unix milliseconds. Unlike the modification time, this includes renaming. */
+	get changedAt(): number {
+		return Math.max(...this.paths.map((path) => attempt(() => statSync(path).ctimeMs, 0)));
+	}
+
 	/**
 	 * Watches an imported file. Call this before the file is read, so that no change is missed. Installed packages are
 	 * ignored.

@@ -44,10 +44,13 @@ export class UserOutput {
 	/** The notices about this version of the file, without their numbers. */
 	readonly #noticeKinds = new Set<string>();
 	#sequence = 0;
+	/** When the user's code last ran, in Unix seconds. */
+	#ranAt = 0;
 
 	/** Runs the user's code, and records what it prints. `message` is null while a file loads or a routine runs. */
 	capture<Result>(message: Message | null, run: () => Result): Result {
 		wrapConsole();
+		this.#ranAt = Date.now() / 1_000;
 		return currentCall.run({ output: this, message }, run);
 	}
 
@@ -93,20 +96,23 @@ export class UserOutput {
 	}
 
 	/**
-	 * Discards the output of the --respond file's previous version. Keeps what the new version printed during its load,
-	 * which began at `startedAt`.
+	 * Discards the output and the fields of the --respond file's previous version. Keeps what the new version printed
+	 * during its load, which began at `startedAt`.
 	 */
 	discardOldVersion(startedAt: number): void {
 		this.#noticeKinds.clear();
+		this.readFields = () => [];
 		for (const group of this.#groups.values()) {
 			group.lines = group.lines.filter(({ timestamp, message }) => timestamp >= startedAt && message === null);
 			group.omitted = 0;
 		}
 	}
 
-	state(): RespondState {
+	/** `resetAt` is the time of the node's latest reset, which has cleared the fields that were stored until then. */
+	state(resetAt: number | null = null): RespondState {
+		const fields = resetAt !== null && resetAt > this.#ranAt ? [] : this.readFields();
 		return {
-			fields: this.readFields().map(([name, value]) => ({
+			fields: fields.map(([name, value]) => ({
 				name: shorten(name, MAX_NAME_LENGTH),
 				value: shorten(value, MAX_TEXT_LENGTH),
 			})),

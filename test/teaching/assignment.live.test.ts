@@ -28,6 +28,8 @@ async function startCluster(file: string, nodes: number) {
 	return {
 		cluster,
 		ids,
+		get,
+		post: (path: string) => fetch(new URL(path, url), { method: "POST" }),
 		assignment: async (): Promise<AssignmentState> => (await get<ClusterState>("/cluster")).assignment!,
 		peerCounts: () =>
 			Promise.all(ids.map(async (id) => Object.keys((await get<NodeState>(`/${id}/state`)).peers).length)),
@@ -85,4 +87,42 @@ test("the nodes run whatever the checker passes, though Node would refuse it", {
 	await expect.poll(peerCounts, PATIENCE).toEqual([1, 1]);
 	writeFileSync(file, "// Mine\nexport default function respond( {\n");
 	await expect.poll(assignment, PATIENCE).toMatchObject({ errors: [{ at: `${file}:3`, is_at_load: true }] });
+});
+
+test("after a save, the report, the nodes and their fields describe the new code", { timeout: 300_000 }, async () => {
+	const file = join(bed.folder(), "respond.js");
+	const solution = solutionOf("js").replace("const actions = [];", "$& state.memory.old = 1;");
+	writeFileSync(file, solution);
+	const { cluster, ids, get, post, assignment } = await startCluster(file, 2);
+	const fieldsOf = async (id: number) => (await get<NodeState>(`/${id}/state`)).respond?.fields;
+	const pids = async () => (await get<ClusterState>("/cluster")).nodes.map(({ pid }) => pid);
+	const running = [expect.any(Number), expect.any(Number)];
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true } });
+	await expect.poll(() => fieldsOf(ids[0]!), PATIENCE).toEqual([{ name: "old", value: "1" }]);
+
+	await post(`/cluster/kill/${ids[1]}`);
+	await expect.poll(pids, PATIENCE).toEqual([expect.any(Number), null]);
+	writeFileSync(file, "export default () => [];");
+	await expect.poll(() => cluster.log.some(({ msg }) => msg === "respond reloaded"), PATIENCE).toBe(true);
+	expect(await fieldsOf(ids[0]!)).toEqual([]);
+	await expect.poll(pids, PATIENCE).toEqual(running);
+	await expect.poll(() => cluster.stderr, PATIENCE).toContain("0 of 8 rules pass");
+
+	for (const id of ids) await post(`/cluster/kill/${id}`);
+	await expect.poll(pids, PATIENCE).toEqual([null, null]);
+	writeFileSync(file, solution);
+	await expect.poll(pids, PATIENCE).toEqual(running);
+	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
+});
+
+test("a save abandons the check of the previous version", { timeout: 300_000 }, async () => {
+	const file = join(bed.folder(), "respond.js");
+	// Each call is slow, so the check would take until its time limit.
+	const delay = "for (const end = performance.now() + 400; performance.now() < end; );";
+	writeFileSync(file, solutionOf("js").replace("const actions = [];", `$& ${delay}`));
+	const { cluster } = await startCluster(file, 1);
+	await expect.poll(() => cluster.log.some(({ msg }) => msg === "node reset"), PATIENCE).toBe(true);
+	writeFileSync(file, "export default () => [];");
+	await expect.poll(() => cluster.stderr, PATIENCE).toContain("Next rule: The sender");
+	expect(cluster.stderr.match(/rules pass|not graded/g)).toHaveLength(1);
 });

@@ -44,9 +44,14 @@ export class Grader {
 		return { ...report, hints: run.report.hints };
 	}
 
-	/** Ends the child processes. Without this call they end when this process does. */
+	/**
+	 * Ends the child processes, which cuts short a call in progress. Later calls start new ones. Without this call they
+	 * end when this process does.
+	 */
 	async close(): Promise<void> {
-		await Promise.all([...this.#processes.values()].map(end));
+		const children = [...this.#processes.values()];
+		this.#processes.clear();
+		await Promise.all(children.map(end));
 	}
 
 	async #run(job: Job): Promise<Run> {
