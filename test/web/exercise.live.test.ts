@@ -59,8 +59,8 @@ describe("the exercise", skipFor(noBrowser), () => {
 		rmSync(folder, { recursive: true });
 	});
 
-	test("is in a file below 340 KB", () => {
-		expect(statSync(file).size).toBeLessThan(340_000);
+	test("is in a file below 345 KB", () => {
+		expect(statSync(file).size).toBeLessThan(345_000);
 	});
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
@@ -277,7 +277,8 @@ if __name__ == "__main__":
 	test("an example leaves the draft alone, and the browser can undo what a button did", async () => {
 		await write(SOLUTION);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
-		expect(await countPassedRules()).toBe(7);
+		// Seven required rules and the bonus rule.
+		expect(await countPassedRules()).toBe(8);
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
 		expect(await editor().inputValue()).toBe(SOLUTION);

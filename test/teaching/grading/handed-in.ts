@@ -56,7 +56,7 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["a patches the clock.py", false, 5, "marked as alive"],
 	["a relies on that class.py", true, 8, ""],
 	["b notepad.py.txt", true, 8, ""],
-	["c milliseconds.py", false, 6, "marked as alive"],
+	["c milliseconds.py", false, 7, "marked as alive"],
 	["d loops.py", false, 0, "never returns when it gets a PRIME"],
 	["e loops.js", false, 0, "never returns when it gets a PRIME"],
 	["f no bonus.js", true, 8, "Hard mode"],
@@ -71,7 +71,7 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["Nina/", false, 0, "Not graded: The folder has no .py"],
 	["Olga.zip/hw/respond.js", true, 8, "Olga.zip/hw/old/respond.js"],
 	["Paul.zip", false, 0, "Not graded: It could not be read: the archive is damaged"],
-	["Quinn/respond_final.js", true, 8, "Quinn/respond.js (7 of 8)"],
+	["Quinn/respond_final.js", true, 8, "Quinn/respond.js (7 of 8, bonus 1)"],
 	["Rosa.py", false, 0, "Not graded: The code imports turtle"],
 	["Sam.js", false, 0, "Not graded: The code imports node:assert"],
 ];

@@ -2,13 +2,11 @@
 // The checker tells the truth about mutants of the correct solution, as a plain run confirms.
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { CASES } from "../../../src/teaching/exercise/cases.ts";
 import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { findRepair } from "../../../src/teaching/exercise/repair.ts";
 import { RULES } from "../../../src/teaching/exercise/rules.ts";
-import { hasThrown, runCase } from "../../../src/teaching/exercise/trial.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { mutantsOf } from "./mutants.ts";
 import { brokenRules, runPlainly } from "./plain-run.ts";
@@ -22,7 +20,6 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 		const solution = { code: solutionOf(language), language };
 		const correct = await runPlainly(solution);
 		const loadProgram = async (code: string) => new Program(await load(code, language), NO_OBSERVER);
-		const ordinaryPrime = CASES.find(({ rule }) => rule === "accept")!;
 		const counts = { wrong: 0, repaired: 0 };
 		for (const code of mutantsOf(solution)) {
 			const program = await loadProgram(code).catch(() => null);
@@ -36,9 +33,10 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 			const broken = brokenRules(effects, correct);
 			const sent = effects.flatMap((effect) => effect?.sent ?? []);
 			const forwards = sent.some(({ msg_type, ttl }) => msg_type === "PRIME" && ttl >= 0);
-			// A node refuses all actions of a call if one is invalid, which the plain run imitates only in part. If that
-			// happens even to an ordinary PRIME, the plain run says nothing about the rules.
-			const isRefused = hasThrown(runCase(ordinaryPrime, program, language)) && !effects.includes(null);
+			// A node refuses all actions of a call if one is invalid, which the plain run does not imitate. The two are still
+			// comparable if that happens only at the end of a PRIME's path, as when a copy gets ttl -1.
+			const refused = effects.includes(null) ? null : program.firstFailed?.message;
+			const isRefused = refused != null && !(refused.msg_type === "PRIME" && refused.ttl === 0);
 			for (const { id } of isRefused ? [] : RULES) {
 				const status = verdict.statuses[id];
 				if (status === "fails") expect.soft(broken, code).toContain(id);

@@ -71,8 +71,6 @@ export async function runPlainly({ code, language }: Code): Promise<Effects[]> {
 
 function effectsOf(actions: readonly Action[]): Effects {
 	const accepted = actions.findLast((action) => action.do === "believe");
-	const hasHugeTtl = actions.some((action) => action.do === "send" && action.message.ttl > 255);
-	if (hasHugeTtl || (accepted !== undefined && accepted.exponent < 2)) throw new Error("a node refuses these values");
 	return {
 		alive: [...new Set(actions.flatMap((action) => (action.do === "hear" ? action.peer : [])))].sort((a, b) => a - b),
 		largest: accepted === undefined ? LARGEST : [accepted.exponent, accepted.sender],
