@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, it } from "vitest";
 import { SearchRate } from "../../../src/daemon/logging/search-rate.ts";
 import { createSearchReport } from "../../../src/daemon/state/search-state.ts";
 import { stripBounds, stripState } from "../../../src/daemon/state/strip.ts";
+import { blockOf } from "../../../src/search/blocks.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { SimulatedDaemon } from "../../simulation/simulated-daemon.ts";
 import { SharedNetwork } from "../../simulation/shared-network.ts";
@@ -34,7 +35,8 @@ it("contains no gap below the search range", () => {
 	network.start();
 	const readSearch = reportOf(network, network.daemons[0]!);
 	while (readSearch().gaps.length === 0) network.run(1_000);
-	expect(readSearch()).toMatchObject({ frontier: expect.toSatisfy((frontier: number) => frontier < RANGE.from + 128) });
+	const blockEnd = blockOf(RANGE.from).end;
+	expect(readSearch()).toMatchObject({ frontier: expect.toSatisfy((frontier: number) => frontier < blockEnd) });
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
 });
 
