@@ -61,7 +61,6 @@ const BUNDLED_PACKAGES = [
 	"postal-mime",
 	"sucrase",
 	"valibot",
-	"yaml",
 	"yargs",
 ];
 /**

@@ -20,6 +20,7 @@ const singleFile: Plugin = {
 		if (page?.type !== "asset") throw new Error("there is no page");
 		for (const part of Object.values(bundle)) {
 			if (part === page) continue;
+			if (part.type === "chunk" && !part.isEntry) throw new Error(`one file cannot load ${part.fileName} on demand`);
 			const [tag, inline] =
 				part.type === "chunk"
 					? [/<script[^>]* src="[^"]*"[^>]*><\/script>/, `<script type="module">${selfExtracting(part.code)}</script>`]

@@ -1,11 +1,13 @@
 // Reads the student details that Gradescope and Blackboard include in a download. If such a file is missing or
-// unreadable, students keep the names of their files.
-import { attempt } from "../../common/attempt.ts";
-import { fieldsOf } from "../../common/loose-json.ts";
+// unreadable, students keep the names of their files. A YAML parser would add 40 KB to the exercise page, which
+// includes this file.
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { ReadFile } from "./submissions.ts";
 
 type Submitter = Readonly<Record<"name" | "id" | "email", string>>;
+
+/** Matches a top-level key of Gradescope's YAML, and the lines of its list of submitters. */
+const SUBMISSION = /^(submission_\d+):\s*\n(?: .*\r?\n)*?( +):submitters:\s*\n((?:\2[- ] .*\r?\n?)+)/gm;
 
 export class Rosters {
 	readonly #read: ReadFile;
@@ -24,7 +26,7 @@ export class Rosters {
 	 */
 	async gradescopeSubmitters(submission: string, parent: string | undefined): Promise<readonly Submitter[]> {
 		for (const path of parent === undefined ? this.#paths : [`${parent}submission_metadata.yml`, ...this.#paths]) {
-			if (!this.#parsed.has(path)) this.#parsed.set(path, await parseRoster(await this.#readText(path)));
+			if (!this.#parsed.has(path)) this.#parsed.set(path, parseRoster(await this.#readText(path)));
 			const submitters = this.#parsed.get(path)!.get(submission);
 			if (submitters !== undefined) return submitters;
 		}
@@ -45,18 +47,26 @@ export class Rosters {
 	}
 }
 
-/** The failsafe schema reads every value as text, so that an id keeps its leading zeros. */
-async function parseRoster(text: string): Promise<Map<string, Submitter[]>> {
-	const { parseDocument } = await import("yaml");
-	const submissions = fieldsOf(attempt(() => parseDocument(text, { schema: "failsafe" }).toJS(), null));
-	return new Map(Object.entries(submissions).map(([name, fields]) => [name, submittersOf(fields)]));
+function parseRoster(text: string): Map<string, Submitter[]> {
+	const roster = new Map<string, Submitter[]>();
+	for (const [, submission, , list] of text.matchAll(SUBMISSION)) {
+		const submitters = list!
+			.split(/^ +- /m)
+			.map((item) => ({ name: valueOf("name", item), id: valueOf("sid", item), email: valueOf("email", item) }))
+			.filter(({ name }) => name !== "");
+		roster.set(submission!, submitters);
+	}
+	return roster;
 }
 
-function submittersOf(submission: unknown): Submitter[] {
-	const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
-	return [fieldsOf(submission)[":submitters"]]
-		.flat()
-		.map(fieldsOf)
-		.map((each) => ({ name: textOf(each[":name"]), id: textOf(each[":sid"]), email: textOf(each[":email"]) }))
-		.filter(({ name }) => name !== "");
+/** Reads a one-line YAML scalar, which may be quoted. */
+function valueOf(key: string, item: string): string {
+	const value = new RegExp(`^ *:${key}:(.*)`, "m").exec(item)?.[1]?.trim() ?? "";
+	if (value.startsWith("'")) return value.slice(1, -1).replaceAll("''", "'");
+	if (!value.startsWith('"')) return value;
+	return value
+		.slice(1, -1)
+		.replaceAll(/\\(x[\dA-Fa-f]{2}|u[\dA-Fa-f]{4}|U000[\dA-Fa-f]{5}|.)/g, (_, escape: string) =>
+			escape.length === 1 ? escape : String.fromCodePoint(Number.parseInt(escape.slice(1), 16)),
+		);
 }
