@@ -1,5 +1,6 @@
 // Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job that is
-// queued in Slurm or unreachable gets a marker file, which it reads when it next starts.
+// queued in Slurm or unreachable gets a marker file, which it reads when it next starts. `resume` and `leave --undo`
+// also delete the marker file of a stopped node.
 import { type Answer, refuse, say } from "../control/channel.ts";
 import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
 import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
@@ -59,12 +60,12 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 }
 
 /**
- * Whether a pause, resume or leave request applies to this node or job. A cancelled job's marker is cleared too, or the
- * job would idle when resubmitted.
+ * Whether a pause, resume or leave request applies to this node or job. The marker of a stopped one is cleared too, or
+ * it would idle at its next start.
  */
-function isAffected({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: MarkerChange): boolean {
+function isAffected({ state, mayBeQueued, folder }: Occupant, { marker, isSet }: MarkerChange): boolean {
 	if (state !== "stopped" || mayBeQueued) return true;
-	return (job !== undefined || kind === "work") && !isSet && hasMarker(folder, marker);
+	return !isSet && hasMarker(folder, marker);
 }
 
 async function deliverTo(occupant: Occupant, request: LastingRequest, change: MarkerChange): Promise<Answer> {
