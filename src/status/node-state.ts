@@ -307,6 +307,8 @@ const HUNT_STATE = s.object({
 	begun: s.list(s.object({ exponent: s.number(), is_check: s.boolean(), done: s.number() })),
 	/** Whether the node will exit after its tests in progress. */
 	is_leaving: s.boolean(),
+	/** What the node is waiting for before it exits, after `leave` or with --exit-when-done; otherwise null. */
+	exit_waits_for: s.textOrNull(),
 	/**
 	 * The latest ten results that the node has computed and stored under its present key, newest first. value: the
 	 * factor, or the residue.

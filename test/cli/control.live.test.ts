@@ -66,6 +66,26 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	expect(await command(dir, "pause")).toMatch(/^1 .*no node is running/);
 });
 
+it("resume and leave --undo reach a stopped node, and leave a sleeping one", LIMIT, async () => {
+	const dir = bed.folder();
+	const first = await start(dir, HUNT);
+	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
+	await command(dir, "pause");
+	await command(dir, "leave");
+	expect(first.status().search).toMatchObject({ above: null, testing: [], leases: [], reservation_count: 1 });
+	expect(first.status().hunt?.exit_waits_for).toMatch(/^its test of M6972593 to finish, but it is paused/);
+	await first.stop();
+	expect(await command(dir, "resume --node 1")).toMatch(/^0 node-1: not running; the next time it starts, it cont/);
+	expect(await command(dir, "resume")).toMatch(/^1 .*no node is running/);
+	expect(await command(dir, "leave --undo")).toMatch(/^0 node-1: not running; .* accepts new tests/);
+	const second = await start(dir, { ...HUNT, http: 0 });
+	expect(second.status().hunt).toMatchObject({ paused: null, is_leaving: false, exit_waits_for: null });
+	await fetch(new URL("/sleep", second.addresses.http!), { method: "POST" });
+	expect(await command(dir, `drop ${EXPONENT}`)).toMatch(/^0 the node has dropped.*is asleep/s);
+	expect(await command(dir, "leave")).toMatch(/^0 .*has none to finish.*has woken up/s);
+	await second.stopped;
+});
+
 it("computes nothing while paused, and lists its results after a restart", LIMIT, async () => {
 	const dir = bed.folder();
 	const range = { from: 21_690, to: 21_710 };

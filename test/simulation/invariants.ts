@@ -184,7 +184,8 @@ export class Invariants {
 	}
 
 	#checkSent(to: readonly Recipient[], sent: AnyMessage, cause: AnyMessage | null): void {
-		assert(this.#node.base.awake, "sent while asleep");
+		// A node releases its lease as it falls asleep.
+		assert(this.#node.base.awake || this.#asleepSince === null, "sent while asleep");
 		assert(sent.msg_forwarder === this.#ownId);
 		const links = to.map(({ link }) => link);
 		for (const link of links) {

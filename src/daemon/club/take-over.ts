@@ -17,7 +17,7 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import type { ClubView } from "./club.ts";
 import { type Machine, machineLabels, machineNames } from "./roster.ts";
 import { readPublicKey } from "../../storage/identity.ts";
-import type { PauseGate } from "../compute/pause-gate.ts";
+import type { Computation } from "../compute/computation.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { Input } from "../../search/core/events.ts";
 import type { EventRecorder } from "../logging/event-recorder.ts";
@@ -51,7 +51,7 @@ export interface TakeOverDependencies {
 	readonly core: Core;
 	readonly feed: (input: Input) => void;
 	readonly recorder: EventRecorder;
-	readonly gate: PauseGate;
+	readonly computation: Pick<Computation, "pause" | "resume">;
 }
 
 export class TakeOver {
@@ -103,7 +103,7 @@ export class TakeOver {
 	}
 
 	async #take(exponent: number, view: ClubView, neighbours: readonly Neighbour[]): Promise<Answer> {
-		const { feed, recorder } = this.#node;
+		const { computation, feed, recorder } = this.#node;
 		const isBegun = this.#has(exponent);
 		const whyKept = isBegun ? await this.#reasonToKeep(exponent, neighbours) : undefined;
 		if (whyKept !== undefined) return refuse(`the node already has M${exponent}, ${whyKept}`);
@@ -127,11 +127,14 @@ export class TakeOver {
 		const sources = [...new Set([...withSave, ...ofHolders])];
 		let start: Start;
 		try {
-			const adopt = (): Promise<Start> => this.#adoptFurthest(exponent, sources);
-			start = await (isBegun ? this.#node.gate.whileStopped(adopt) : adopt());
+			// A running test must not write to the save file that is about to be replaced.
+			if (isBegun) await computation.pause();
+			start = await this.#adoptFurthest(exponent, sources);
 		} catch (error) {
 			if (!isSystemError(error)) throw error;
 			return refuse(`cannot copy the test of M${exponent}: ${explainFileError(error)}; then repeat this command`);
+		} finally {
+			if (isBegun) computation.resume();
 		}
 		if (isBegun && !start.isAdopted) return refuse(`the node already has M${exponent}; ${start.description}`);
 		feed({ type: "take-over", exponent, savedShare: start.savedShare });
@@ -161,7 +164,7 @@ export class TakeOver {
 		const isBehind = neighbours.some(({ saves }) => (saves.get(exponent) ?? 0) > ownShare);
 		if (!isBehind) return "and no other folder has a save that is further along";
 		if (core.exponentStatus(now(), exponent)!.begunFor !== "own-block") return "to check a result";
-		if (this.#node.gate.isTestingWithoutProof(exponent) || existsSync(programFolder(folder, exponent))) {
+		if (existsSync(programFolder(folder, exponent))) {
 			return `in a test that cannot use another save: run gimps-node drop ${exponent}, and repeat this command`;
 		}
 		return undefined;

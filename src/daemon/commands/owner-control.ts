@@ -24,6 +24,8 @@ const NOT_SHARED = refuse(
 const CANNOT_STORE =
 	"the node cannot write to its database now: until it can, it will not store or announce changes, or exit on its own";
 
+const ASLEEP = "the node is asleep, and does nothing until you wake it up on its dashboard or with POST /wake_up";
+
 interface Dependencies {
 	readonly folder: string;
 	readonly now: () => number;
@@ -47,25 +49,24 @@ export class OwnerControl {
 	constructor(config: NodeConfig, node: Dependencies) {
 		this.#config = config;
 		this.#node = node;
-		const { gate } = node.computation;
+		const { computation } = node;
+		const requestCount = (): number => computation.tests.runningCount + computation.proofs.running().length;
 		this.#pauses = createPauses(config, {
 			dataDir: node.folder,
 			resumedBy: "gimps-node resume",
 			// Count this node's busy threads. Each external program adds up to two compute processes: one for factoring and
 			// one for checking a proof.
-			ownLoad: () => Math.min(gate.runningCount, config.workers + 2 * config.program.length) * config.threads,
+			ownLoad: () => Math.min(requestCount(), config.workers + 2 * config.program.length) * config.threads,
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });
-				node.feed({ type: "hold", isOnHold: true });
 				const pausedAt = performance.now();
-				await gate.pause();
+				await computation.pause();
 				const failures = [node.recent.engineWarning("save-failed"), node.recent.engineWarning("process-died")];
 				return failures.find((event) => event !== undefined && event.at >= pausedAt)?.fields.engine;
 			},
 			onResume: () => {
 				node.recorder.write("resumed", {});
-				gate.resume();
-				node.feed({ type: "hold", isOnHold: false });
+				computation.resume();
 			},
 			// Discard the pause controller's log lines: a node logs pauses as events, and its engine reports failed saves.
 			log: () => {},
@@ -128,16 +129,20 @@ export class OwnerControl {
 			case "state":
 				return { lines: [], state: readNodeState() };
 			case "resume":
-				return this.#resume();
+				return this.#mentionSleep(await this.#resume());
 			case "pause":
 				return say(`the node ${await this.#pauses.obey(request.command)}`);
 			case "leave":
 				return this.#onceStored(await this.#leave(!request.undo));
 			case "drop":
-				return this.#onceStored(this.#drop(request.exponent, !request.undo));
+				return this.#onceStored(this.#mentionSleep(this.#drop(request.exponent, !request.undo)));
 			case "take-over":
-				return this.#onceStored(await this.#takeOver(request.target));
+				return this.#onceStored(this.#mentionSleep(await this.#takeOver(request.target)));
 			case "download-proof":
+				if (this.#isAsleep) return refuse(ASLEEP);
+				if (this.pauseReason !== null && this.#config.workers > 0) {
+					return refuse(`the node verifies no proofs while it is paused (${this.pauseReason})`);
+				}
 				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
 				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
 				return say();
@@ -150,6 +155,15 @@ export class OwnerControl {
 			default:
 				return refuse("the running node does not support this command: restart it");
 		}
+	}
+
+	get #isAsleep(): boolean {
+		return !this.#node.core.status().awake;
+	}
+
+	/** Adds to the answer that the command has no visible effect yet, if the node is asleep. */
+	#mentionSleep(answer: Answer): Answer {
+		return this.#isAsleep && answer.isRefused !== true ? say(...answer.lines, ASLEEP) : answer;
 	}
 
 	/**
@@ -169,7 +183,12 @@ export class OwnerControl {
 		const caveats = refusal === undefined ? [] : [`a restart will undo this, because ${refusal}`];
 		feed({ type: "leave", isLeaving });
 		if (!isLeaving) return say("the node is no longer leaving", ...caveats);
-		const begun = core.sharedStatus(now())!.begun.map(({ exponent }) => `M${exponent}`);
+		// A sleeping node could neither finish its tests nor deliver its results.
+		if (this.#isAsleep) {
+			feed({ type: "wake-up" });
+			caveats.push("it was asleep, and has woken up in order to leave");
+		}
+		const begun = core.hasGivenUp ? [] : core.sharedStatus(now())!.begun.map(({ exponent }) => `M${exponent}`);
 		const copies = await this.#node.membership.describeSoleCopies();
 		const ends = this.#config["stay-after-leave"] === true ? "stays idle" : "exits";
 		if (begun.length === 0) {
@@ -218,7 +237,7 @@ export class OwnerControl {
 			...(core.status().links.length > 0
 				? []
 				: ["no peer is connected: the others will be notified when one connects"]),
-			...(core.isLeaving || this.pauseReason !== null
+			...(core.isLeaving || this.pauseReason !== null || this.#isAsleep
 				? []
 				: ["it is still searching; to stop that too, run gimps-node leave, and drop the tests that it lists"]),
 		);

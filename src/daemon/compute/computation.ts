@@ -14,7 +14,7 @@ import type { EngineOutput, Input, ProofOutput } from "../../search/core/events.
 import type { Handlers } from "../../peer/driver.ts";
 import type { Emit } from "../logging/events.ts";
 import type { Work } from "../logging/search-rate.ts";
-import { PauseGate } from "./pause-gate.ts";
+import { PausableVerifier } from "./proofs/pausable-verifier.ts";
 import { SmallTests } from "./small-tests.ts";
 
 /**
@@ -53,10 +53,15 @@ export interface Computation {
 	/** The imported results of the GIMPS project. */
 	readonly lists: KnownLists;
 	readonly sharedChecks: SharedChecks;
-	readonly gate: PauseGate;
 	readonly searchEngine: SearchEngine;
 	readonly engines: readonly Engine[];
 	readonly handlers: Handlers<EngineOutput | ProofOutput>;
+	/**
+	 * Pauses the search and the checks of proofs, and resolves when their progress is saved. They continue once resume()
+	 * has been called as often as pause().
+	 */
+	readonly pause: () => Promise<void>;
+	readonly resume: () => void;
 	/** Returns the work done since the node started. */
 	readonly workDone: () => Work;
 	readonly cpuSeconds: () => number;
@@ -64,11 +69,10 @@ export interface Computation {
 
 export function createComputation(config: NodeConfig, dependencies: Dependencies): Computation {
 	const { core, key, folder, emit, feed, now, checkpoint } = dependencies;
-	const gate = new PauseGate();
-	const { checkEngine, smallEngine } = dependencies.engines;
+	const { checkEngine, proofEngine, smallEngine } = dependencies.engines;
 	const smallTests = new SmallTests(/* isLowPriority */ protocolNice(config) > 0);
-	const searchEngine = gate.guard(smallTests.forSearch(dependencies.engines.searchEngine, smallEngine));
-	const proofEngine = gate.guard(dependencies.engines.proofEngine);
+	const searchEngine = smallTests.forSearch(dependencies.engines.searchEngine, smallEngine);
+	const verifier = new PausableVerifier(proofEngine);
 	/** Logs a failure unless the node is stopping, which makes running work fail. */
 	const logFailure: Emit = (name, facts) => {
 		if (!dependencies.isStopping()) emit(name, facts);
@@ -92,7 +96,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 		emit,
 		onPlan: (plan) => emit("proof-planned", plan),
 		maxBytes: config["proof-disk"] * 2 ** 30,
-		engine: proofEngine,
+		engine: verifier,
 		feed,
 		onFailure: (error) => logFailure("proof-failed", { reason: error.message }),
 	});
@@ -130,5 +134,15 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	const engines = [searchEngine, checkEngine, proofEngine];
 	const workDone = (): Work => ({ tests: tests.testsDone, squarings: sum(engines.map((each) => each.squarings())) });
 	const cpuSeconds = (): number => sum(engines.map((each) => each.cpuSeconds()));
-	return { tests, proofs, lists, sharedChecks, gate, searchEngine, engines, handlers, workDone, cpuSeconds };
+	let pauseCount = 0;
+	const pause = async (): Promise<void> => {
+		if (++pauseCount === 1) feed({ type: "pause", isPaused: true });
+		await Promise.all([tests.untilSaved(), verifier.pause()]);
+	};
+	const resume = (): void => {
+		if (--pauseCount > 0) return;
+		verifier.resume();
+		feed({ type: "pause", isPaused: false });
+	};
+	return { tests, proofs, lists, sharedChecks, searchEngine, engines, handlers, pause, resume, workDone, cpuSeconds };
 }

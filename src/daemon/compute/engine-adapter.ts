@@ -35,6 +35,8 @@ const MIN_SLOW_START_TEST_SECONDS = 3_600;
 
 interface SearchTest extends RunningTest {
 	readonly abort: AbortController;
+	/** The latest request to the engine. If the test is cancelled, it settles once the progress is saved. */
+	request?: Promise<TestResult>;
 }
 
 interface Dependencies {
@@ -101,6 +103,16 @@ export class EngineAdapter {
 
 	cancelAll(): void {
 		for (const exponent of this.#searchTests.keys()) this.cancel(exponent);
+	}
+
+	/** The number of the search's tests that are running or queued. */
+	get runningCount(): number {
+		return this.#searchTests.size;
+	}
+
+	/** Resolves when the cancelled tests have saved their progress, or have failed to. */
+	async untilSaved(): Promise<void> {
+		await Promise.allSettled([...this.#runs].flatMap(({ abort, request }) => (abort.signal.aborted && request) || []));
 	}
 
 	/**
@@ -229,12 +241,12 @@ export class EngineAdapter {
 		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
 		const { exponent, abort } = test;
 		const run = (request: SearchOptions): Promise<TestResult> =>
-			searchEngine.test(exponent, {
+			(test.request = searchEngine.test(exponent, {
 				triedElsewhere: triedElsewhere(exponent),
 				signal: abort.signal,
 				...trackProgress(test),
 				...request,
-			});
+			}));
 		if (isConfirmation) {
 			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
 		}

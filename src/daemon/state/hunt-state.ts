@@ -41,6 +41,7 @@ export function huntState(
 		paused,
 		hours_per_day: hoursPerDay(config.hours),
 		is_leaving: core.isLeaving,
+		exit_waits_for: node.exitWaitsFor(),
 		begun: begun.map(({ exponent, reason, done }) => ({
 			exponent,
 			is_check: reason !== "own-block" && reason !== "confirmation",

@@ -22,4 +22,5 @@ export interface Sources {
 	readonly membership: Membership;
 	readonly ownResults: OwnResults;
 	readonly pauseReason: () => string | null;
+	readonly exitWaitsFor: () => string | null;
 }

@@ -21,7 +21,7 @@ import { RunningTests } from "./work/running-tests.ts";
 import { Scheduler } from "./work/scheduler.ts";
 
 /** What the parts need from the search that contains them. */
-interface Search extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "unixMs"> {
+interface Search extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "isComputing" | "unixMs"> {
 	readonly isOutOfWork: () => boolean;
 	readonly onJournalsOutput: (output: JournalsOutput) => void;
 }
@@ -52,7 +52,7 @@ export function createParts(
 	dependencies: SharedSearchDependencies,
 	search: Search,
 ): Parts {
-	const { ask, emit, hasBeenOnline, isOutOfWork, onJournalsOutput, unixMs } = search;
+	const { ask, emit, hasBeenOnline, isComputing, isOutOfWork, onJournalsOutput, unixMs } = search;
 	const { timing = SEARCH_TIMING } = options;
 	const journals: Journals = new Journals(options.key, {
 		...dependencies,
@@ -72,6 +72,7 @@ export function createParts(
 		emit,
 		journals,
 		hasBeenOnline,
+		isComputing,
 		activeKeys: () => scheduler.leases.active,
 		activeTrustedCount: () => scheduler.activeTrustedCount,
 	};

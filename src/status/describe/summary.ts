@@ -38,6 +38,10 @@ export function describeActivity(
 		const leaving = hunt.is_leaving ? ", and will leave once its current tests finish" : "";
 		return says(`is paused (${hunt.paused})${leaving}`, `paused: ${hunt.paused}`);
 	}
+	if (hunt?.exit_waits_for != null) {
+		const brief = hunt.is_leaving ? "leaving" : "waiting to exit";
+		return says(`will ${hunt.is_leaving ? "leave" : "exit"}, but is waiting for ${hunt.exit_waits_for}`, brief);
+	}
 	if (hunt?.is_leaving === true) return says("will leave once its current tests finish", "leaving");
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {

@@ -64,13 +64,13 @@ it("explains exponents that the node will not test", () => {
 
 it("a paused node reserves nothing in place of a dropped test", () => {
 	const { network, ada, bob, exponent, explain } = startClub();
-	ada.feed({ type: "hold", isOnHold: true });
+	ada.feed({ type: "pause", isPaused: true });
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
 	expect(bob.core.sharedStatus(network.clock.now)!.reservations.map(({ key }) => key)).toEqual([bob.key]);
 	ada.feed({ type: "drop-test", exponent, isDropped: false });
 	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  as far as this node knows, nobody has started it`);
-	ada.feed({ type: "hold", isOnHold: false });
+	ada.feed({ type: "pause", isPaused: false });
 	network.run(60_000);
 	expect(ada.core.shared!.tests.size).toBe(1);
 });
@@ -97,8 +97,8 @@ it("names the holder of a lease only until it expires", () => {
 		from: 50_000,
 		to: 60_000,
 	});
-	bob.feed({ type: "hold", isOnHold: true });
-	ada.feed({ type: "sleep" });
+	bob.feed({ type: "pause", isPaused: true });
+	ada.down(true);
 	network.run(1_000);
 	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  Ada has leased its block`);
 	network.run(600_000);

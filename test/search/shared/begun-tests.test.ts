@@ -78,7 +78,7 @@ describe("a begun test", () => {
 		node.pass(0);
 		expect(node.tests).toEqual([A]);
 		expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.25 }]);
-		expect(node.carrier.got("LEASE")).toMatchObject([{ data: [{ cells: [300_000] }] }]);
+		expect(node.carrier.got("LEASE").at(-1)).toMatchObject({ data: [{ cells: [300_000] }] });
 		node.progress.clear();
 		node.author("ann").lease([A]);
 		expect(node.tests).toEqual([A]);

@@ -56,6 +56,7 @@ export class Parts {
 			options: { key: "own", from: 5_000, to: null, workers, testsAtOnce: workers, doubleCheck },
 			secondsPerTest: () => seconds,
 			isFactor: () => true,
+			isComputing: () => true,
 			hasBeenOnline: (now: number, forMs: number) => now >= START + forMs,
 			activeKeys: () => this.working.map((name) => this.journal(name).number),
 			activeTrustedCount: () => 0,

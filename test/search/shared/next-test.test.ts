@@ -53,7 +53,7 @@ it("nothing is started after a small prime, until the pause has ended", () => {
 it("the small exponents pause too if the node finds a prime among its stored results", () => {
 	const node = new ScriptedNode({ from: 1_280 });
 	node.pass(0);
-	node.feed({ type: "pause" } as never);
+	node.feed({ type: "between-searches" } as never);
 	node.clear();
 	for (const exponent of node.tests) node.finish(exponent);
 	expect(node.of("test")).toEqual([]);

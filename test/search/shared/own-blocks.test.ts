@@ -182,7 +182,7 @@ describe("the lease of a node", () => {
 		const node = searching({});
 		const { number } = leasesOf(node).at(-1);
 		node.restart({ afterMs: -HOUR });
-		expect(leasesOf(node)[0]!.number).toBe(number + 1);
+		expect(leasesOf(node)[0]!.number).toBeGreaterThan(number);
 	});
 
 	it.for([
@@ -227,13 +227,13 @@ describe("the lease of a node", () => {
 		expect(leasesOf(node).at(-1).cells).toEqual([startOf(A), startOf(B)]);
 	});
 
-	it("is not offered to new partners while the node is not searching", () => {
+	it("is offered to new partners as released while the node is not searching", () => {
 		const node = searching({ generateEveryMs: 10_000 });
 		node.pass(2 * SECOND);
 		node.feed({ type: "reset" });
 		expect(node.tests).toEqual([]);
 		expect(node.blocks).toEqual([]);
-		expect(node.partner().got("LEASE")).toEqual([]);
+		expect(node.partner().got("LEASE")).toMatchObject([{ data: [{ cells: [] }] }]);
 	});
 
 	it("loses the block of a test that has failed", () => {

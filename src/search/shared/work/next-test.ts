@@ -9,7 +9,7 @@ import type { Test } from "../stored-agenda.ts";
 
 interface Search {
 	readonly evidence: Evidence;
-	readonly takesNewTests: boolean;
+	readonly isLeaving: boolean;
 	readonly isSearching: boolean;
 	readonly proofs: Proofs;
 	readonly scheduler: Scheduler;
@@ -28,7 +28,7 @@ const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
  */
 export function nextTest(now: number, search: Search): Test | undefined {
 	const begun = search.scheduler.begun.next(now, search.isSearching);
-	if (begun !== undefined || !search.takesNewTests) return begun;
+	if (begun !== undefined || search.isLeaving) return begun;
 	const { doubleChecks } = search.evidence.checks;
 	const isOwnTurn = doubleChecks.inARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
 	const test =
