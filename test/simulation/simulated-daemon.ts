@@ -151,7 +151,9 @@ export class SimulatedDaemon implements Host {
 	isEngineFailing = false;
 	/** It crashes right after it has sent this many more messages, not counting PING and PONG. */
 	sendsUntilCrash = Infinity;
-	#isLeaving = false;
+	/** The owner's requests, which outlast a restart like the marker files of a real node. */
+	readonly requests = { isPaused: false, isLeaving: false };
+	#isExiting = false;
 	#findsPrimes = true;
 	#lastMessageId = 0;
 
@@ -198,7 +200,7 @@ export class SimulatedDaemon implements Host {
 		this.incarnation++;
 		this.#links.clear();
 		this.#unread.clear();
-		this.#isLeaving = false;
+		this.#isExiting = false;
 		this.#errorMs = this.clockErrorMs;
 		this.#lastMessageId = Math.max(EPOCH_MS + Math.floor(clock.now), this.#lastMessageId + 1);
 		const stored = this.database.state;
@@ -266,9 +268,29 @@ export class SimulatedDaemon implements Host {
 			},
 		);
 		this.database.open(answer);
+		if (this.requests.isPaused) this.#driver.feed({ type: "pause", isPaused: true });
+		if (this.requests.isLeaving) this.#driver.feed({ type: "leave", isLeaving: true });
 		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key, this.formerKeys) });
 		for (const records of this.database.records()) this.#driver.feed({ type: "restored-records", records });
 		this.#driver.feed({ type: "loaded" });
+	}
+
+	/** Starts or ends a pause, whether by the command, by --hours or by the battery. */
+	setPaused(isPaused: boolean): void {
+		this.requests.isPaused = isPaused;
+		if (this.isUp) this.feed({ type: "pause", isPaused });
+	}
+
+	/** Like the command leave, with or without --undo. */
+	setLeaving(isLeaving: boolean): void {
+		this.requests.isLeaving = isLeaving;
+		if (!this.isUp) return;
+		this.feed({ type: "leave", isLeaving });
+		if (isLeaving) this.feed({ type: "wake-up" });
+	}
+
+	get #mayExit(): boolean {
+		return (this.options.exitsWhenDone === true || this.#core.isLeaving) && this.#core.isDone;
 	}
 
 	#coreOptions(): CoreOptions {
@@ -302,16 +324,16 @@ export class SimulatedDaemon implements Host {
 	 */
 	#supervise(): void {
 		const isKeySpent = this.#core.shared?.needsNewKey === true;
-		if (this.#isLeaving || !(isKeySpent || (this.options.exitsWhenDone === true && this.#core.isDone))) return;
-		this.#isLeaving = true;
+		if (this.#isExiting || !(isKeySpent || this.#mayExit)) return;
+		this.#isExiting = true;
 		const { clock } = this.#simulation;
 		const { incarnation } = this;
 		const isSameRun = (): boolean => this.incarnation === incarnation;
 		clock.after(SUPERVISE_MS, () => {
 			if (!isSameRun() || !this.isUp) return;
-			this.#isLeaving = isKeySpent || this.#core.isDone;
-			if (this.#isLeaving && !isKeySpent) this.onExit();
-			if (this.#isLeaving) this.leave();
+			this.#isExiting = isKeySpent || this.#mayExit;
+			if (this.#isExiting && !isKeySpent) this.onExit();
+			if (this.#isExiting) this.leave();
 			if (isKeySpent) clock.after(2 * STOPPED_AFTER_MS, () => isSameRun() && this.up());
 		});
 	}
@@ -324,7 +346,7 @@ export class SimulatedDaemon implements Host {
 		clock.after(STOPPED_AFTER_MS, () => {
 			if (this.incarnation !== incarnation) return;
 			// As with TCP, what a finished node has sent still arrives.
-			if (this.isUp && this.#isLeaving) for (const link of this.#links) connections.hangUp(link, "stopped");
+			if (this.isUp && this.#isExiting) for (const link of this.#links) connections.hangUp(link, "stopped");
 			this.down(true, false);
 		});
 	}

@@ -1,6 +1,8 @@
 // The checker: what every run must hold to, whatever its options and faults. It watches one machine
 // through all its starts, and throws at the first step that breaks a promise.
 // - Progress: no test is repeated without end, and every slot of the search is a running test.
+// - A node that is paused, asleep or stopped runs no test and holds no lease. Nor does a leaving
+//   node after its last test.
 // - A restart changes nothing, and whatever was announced survives even a power cut.
 // - Truth: states agree with the real ones, and no honest key is rejected.
 // - The principle: only what the node has verified rejects a key, ends a double check or stops a
@@ -95,6 +97,7 @@ export class Checker {
 	/** The changes of the search that are not in the database yet, oldest first. */
 	#unwritten: Records[] = [];
 	#wasSearching = false;
+	#isPaused = false;
 	/** The exponents that it has decided to double-check. */
 	readonly drawnChecks = new Set<number>();
 	#owedChecks: readonly number[] = [];
@@ -154,6 +157,7 @@ export class Checker {
 			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
 		} else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
 		this.#hasHadLink = false;
+		this.#isPaused = false;
 		this.#core = core;
 		this.#unwritten = [];
 		this.#storedHashes.clear();
@@ -223,9 +227,10 @@ export class Checker {
 		if (input.type === "verdict") this.#claimTests.delete(input.exponent);
 		if (input.type === "reset") this.#onReset();
 		if (input.type === "start") this.#startedAt = now;
+		if (input.type === "pause") this.#isPaused = input.isPaused;
 		// A node that searches alone starts again at its last prime whenever it was interrupted, and so
 		// does the search of the small exponents.
-		if (input.type === "sleep" || input.type === "reset" || input.type === "test-failed") {
+		if (["sleep", "pause", "reset", "test-failed"].includes(input.type)) {
 			for (const exponent of this.#timesTested.keys()) {
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
 			}
@@ -242,9 +247,7 @@ export class Checker {
 		}
 		const { shared } = this.#core;
 		assert(++this.#facts.steps < MAX_STEPS, "the nodes spin");
-		if (input.type === "sleep" || input.type === "stop") {
-			assert(this.#tests.size === 0 || (shared === null && input.type === "stop"), "tests are still running");
-		}
+		this.#checkIdleNode(input);
 		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT) {
 			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
 		}
@@ -262,10 +265,22 @@ export class Checker {
 		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
 		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
 		const { to, workers } = this.options.searchOptions;
+		const takesWork = !this.#isPaused && !shared.isLeaving;
 		const hasIdleWorker =
-			to === null && this.#core.node.base.primes.isSearching && this.#tests.size + this.#claimTests.size < workers;
+			takesWork &&
+			to === null &&
+			this.#core.node.base.primes.isSearching &&
+			this.#tests.size + this.#claimTests.size < workers;
 		this.#idleTimers = hasIdleWorker && shared.small.isDone && !this.daemon.isEngineFailing ? this.#idleTimers + 1 : 0;
 		assert(this.#idleTimers < MAX_IDLE_TIMERS, "a worker stays idle although the range has no end");
+	}
+
+	#checkIdleNode(input: Input): void {
+		const { node, shared } = this.#core;
+		const isIdle = this.#isPaused || !node.base.awake || (input.type === "stop" && shared !== null);
+		assert(!isIdle || this.#tests.size === 0, "tests are still running");
+		const hasLeft = shared?.isLeaving === true && !this.isTesting;
+		assert(!(isIdle || hasLeft) || !shared?.scheduler.own.lease?.cells.length, "holds a lease without computing");
 	}
 
 	#onReset(): void {
@@ -303,7 +318,7 @@ export class Checker {
 		const { shared } = this.#core;
 		const workMs = this.#now - (this.#tests.get(exponent) ?? this.#now);
 		this.#tests.delete(exponent);
-		const isByUser = cause.type === "stop" || cause.type === "sleep" || cause.type === "reset";
+		const isByUser = ["stop", "sleep", "pause", "reset"].includes(cause.type);
 		if (shared !== null && !isByUser && this.#isLong(exponent)) checkCancelled(shared, exponent, workMs);
 	}
 

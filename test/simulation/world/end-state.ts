@@ -7,6 +7,17 @@ import { type Checker, type Facts, isMisled } from "./checker.ts";
 /** A node without an end to its range has to finish this many tests. */
 const MIN_TESTS = 2;
 
+/** Whether its owner has told the node not to search. The others have to finish without it. */
+export function isIdle({ daemon: { core, isUp, requests } }: Checker): boolean {
+	return requests.isPaused || (requests.isLeaving && core.shared !== null) || (isUp && !core.node.base.awake);
+}
+
+/** All that an idle node has to achieve is to exit, if it is leaving and may finish its tests. */
+export function missingExit({ daemon: { core, isUp, requests } }: Checker): string | null {
+	if (!isUp || !core.isLeaving || requests.isPaused || !core.node.base.awake) return null;
+	return `it does not leave, but waits for ${core.exitObstacle?.type}`;
+}
+
 /**
  * Describes what the node has not achieved yet; null if nothing is missing. `testsBefore`: how many
  * tests it had done when the faults ended. isEndless: some node's range has no end, so its

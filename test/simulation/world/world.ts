@@ -1,6 +1,6 @@
 // A world that one seed draws completely: the range, the time of a test, the machines, their
 // options, and what happens to them. First come the faults, then a calm time in which the search
-// has to finish. The checker (checker.ts, end-state.ts) holds every world to the same promises.
+// has to finish, at first without the nodes that are paused, asleep or leaving. The checker (checker.ts, end-state.ts) holds every world to the same promises.
 // Tests of a month are affordable because time can be skipped: all nodes are suspended at once,
 // while their engines continue.
 import { strict as assert } from "node:assert";
@@ -15,7 +15,7 @@ import { FIRST_LIAR } from "../invariants.ts";
 import { falseResidue, prpResidueOf, residueOf } from "../residues.ts";
 import { SimulatedDaemon } from "../simulated-daemon.ts";
 import { Checker, Facts } from "./checker.ts";
-import { disagreement, missingWork } from "./end-state.ts";
+import { disagreement, isIdle, missingExit, missingWork } from "./end-state.ts";
 import { lostWork } from "./kept-work.ts";
 import { OddPeer } from "./odd-peer.ts";
 import { drawHunt, drawOptions, type Hunt } from "./options.ts";
@@ -110,6 +110,8 @@ export class World {
 		}
 		this.#runFor(2_000);
 		this.#endFaults();
+		if (this.machines.some(isIdle)) this.#finishSearch();
+		this.#endIdleness();
 		this.#finishSearch();
 		this.#settle();
 		this.#restartQuickly(random.pick(this.machines));
@@ -225,6 +227,13 @@ export class World {
 	readonly #events: Readonly<Record<string, (machine: Checker) => void>> = {
 		...Object.fromEntries(NETWORK_FAULTS.map((fault) => [fault, (machine: Checker) => this.#inject(fault, machine)])),
 		start: ({ daemon }) => daemon.up(),
+		"pause, or resume": ({ daemon }) => daemon.setPaused(!daemon.requests.isPaused),
+		"pause, and restart": (machine) => {
+			machine.daemon.setPaused(true);
+			machine.stop();
+			machine.daemon.up();
+		},
+		"leave, or take that back": ({ daemon }) => daemon.setLeaving(!daemon.requests.isLeaving),
 		restart: (machine) => {
 			machine.stop();
 			machine.daemon.up();
@@ -354,7 +363,20 @@ export class World {
 			Object.assign(daemon, { sendsUntilCrash: Infinity, isEngineFailing: false });
 			daemon.database.isFull = false;
 			daemon.up();
-			daemon.feed({ type: "wake-up" });
+		}
+	}
+
+	#endIdleness(): void {
+		this.#log("all nodes compute again");
+		for (const machine of this.machines) {
+			const { daemon } = machine;
+			const { isLeaving } = daemon.requests;
+			daemon.setPaused(false);
+			daemon.setLeaving(false);
+			// A node that is just exiting is started again, too.
+			if (isLeaving) machine.stop();
+			if (isLeaving) daemon.up();
+			if (daemon.isUp) daemon.feed({ type: "wake-up" });
 		}
 	}
 
@@ -364,13 +386,17 @@ export class World {
 		const testsDone = (): number => this.machines.reduce((sum, { daemon }) => sum + daemon.tests, 0);
 		const missingOf = (machine: Checker, index: number): string | null => {
 			const testsBefore = machine.daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0;
-			const problem = missingWork(machine, this.#facts, testsBefore, { isEndless: this.#isEndless });
+			const problem = isIdle(machine)
+				? missingExit(machine)
+				: missingWork(machine, this.#facts, testsBefore, { isEndless: this.#isEndless });
 			return problem && `${machine.daemon.port}: ${problem}`;
 		};
 		// A node may rightly wait for many times the length of a test, for example for an absent peer.
 		// So the skips grow while nothing is tested.
 		let idleRounds = 0;
-		for (let round = 0; round < MAX_CALM_ROUNDS && idleRounds < 16; round++) {
+		// A paused node renews its reservations until their deadline, which is years for a record exponent.
+		const maxIdleRounds = this.machines.some(({ daemon }) => daemon.requests.isPaused) ? 24 : 16;
+		for (let round = 0; round < MAX_CALM_ROUNDS && idleRounds < maxIdleRounds; round++) {
 			const testsBefore = testsDone();
 			for (let ms = 0; ms < CALM_ROUND_MS; ms += 1_000) {
 				this.#runFor(1_000);
