@@ -46,9 +46,9 @@ export class ConditionWaiter {
 	 * Waits until all writes that the core has requested so far are on disk. Returns false if the disk fails or takes too
 	 * long.
 	 */
-	async untilStored(): Promise<boolean> {
+	async untilStored(maxWaitMs = WRITE_WAIT_MS): Promise<boolean> {
 		const isStored = this.#driver.checkpoint();
-		const deadline = performance.now() + WRITE_WAIT_MS;
+		const deadline = performance.now() + maxWaitMs;
 		while (!isStored() && !this.#driver.isStorageFailing && performance.now() < deadline) await sleep(10);
 		return isStored();
 	}

@@ -86,6 +86,15 @@ it("resume and leave --undo reach a stopped node, and leave a sleeping one", LIM
 	await second.stopped;
 });
 
+it("a node that stops releases its lease, but not its reservation", LIMIT, async () => {
+	const hub = await start(bed.folder(), { ...HUNT, id: 2, workers: 0 });
+	const ada = await start(bed.folder(), { ...HUNT, peers: [hub.addresses.port] });
+	await expect.poll(() => hub.status().search, LIMIT).toMatchObject({ keys_at_work: 1, reservation_count: 1 });
+	// The lease itself would last longer than this test may.
+	await ada.stop();
+	await expect.poll(() => hub.status().search, LIMIT).toMatchObject({ keys_at_work: 0, reservation_count: 1 });
+});
+
 it("computes nothing while paused, and lists its results after a restart", LIMIT, async () => {
 	const dir = bed.folder();
 	const range = { from: 21_690, to: 21_710 };

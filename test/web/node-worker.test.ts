@@ -12,6 +12,7 @@ const outcome = { kind: "LL", res64: "0".repeat(16), shift: 0 };
 const TESTED = { type: "tested", exponent, outcome };
 const VERDICT = { type: "verdict", exponent, verdict: "prime", outcome };
 
+let page: EventTarget;
 let engine: EventTarget;
 let handlers: NonNullable<DriverDependencies["engine"]>;
 let toEngine: ToEngine[];
@@ -19,7 +20,7 @@ let toNode: Input[];
 let status: NodeStatus;
 
 beforeEach(async () => {
-	const page = new EventTarget();
+	page = new EventTarget();
 	const started = Promise.withResolvers<DriverDependencies>();
 	engine = new EventTarget();
 	[toEngine, toNode] = [[], []];
@@ -146,4 +147,10 @@ test("a claim gets its verdict although the search's run ends with a factor", as
 	await answer({ ...result, checksum: checksumOfResult(result) });
 	expect(toNode).toMatchObject([FACTOR_RESULT, { type: "verdict", verdict: "composite" }]);
 	expect(status.testCount).toBe(1);
+});
+
+test("a hidden page or a low battery pauses the search as well as the engine", () => {
+	page.dispatchEvent(new MessageEvent("message", { data: { type: "rest", isResting: true } }));
+	expect(toNode).toEqual([{ type: "pause", isPaused: true }]);
+	expect(toEngine).toEqual([{ type: "rest", isResting: true }]);
 });

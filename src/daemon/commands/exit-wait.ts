@@ -4,7 +4,6 @@ import type { NodeConfig } from "../../options/options.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { ExitObstacle } from "../../search/shared/termination.ts";
 import type { EventRecorder } from "../logging/event-recorder.ts";
-import type { Labels } from "../peers/labels.ts";
 
 /** A reason is logged once it has been seen twice at this interval, so that an exit without delay logs none. */
 const CHECK_INTERVAL_MS = 2_000;
@@ -13,7 +12,7 @@ const MAX_NAMED = 3;
 interface Dependencies {
 	readonly now: () => number;
 	readonly core: Core;
-	readonly labels: Labels;
+	readonly labels: { ofKey(key: string): string };
 	readonly recorder: Pick<EventRecorder, "write">;
 	readonly pauseReason: () => string | null;
 }
