@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import type { Password } from "../common/password.ts";
-import { type Config, optionGroup, UsageError } from "../options/reading.ts";
+import { type Config, environmentName, optionGroup, UsageError } from "../options/reading.ts";
 import { PASSWORD_OPTION } from "../options/password.ts";
 import { httpRoot, integer } from "../options/values.ts";
 import { hasChannel } from "../control/channel.ts";
@@ -78,7 +78,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			throw new UsageError("--exponent queries the node in --data-dir, and prints text: omit the address and --json");
 		}
 		const number = /^\d+$/.test(argv.address ?? "") ? Number(argv.address) : null;
-		const query = { config, number, isJson: argv.json, isFolderNamed: argv["data-dir"] !== undefined };
+		const isHttpInherited = argv["http"] === undefined && /^\d+$/.test(process.env[environmentName("http")] ?? "");
+		const isFolderNamed = argv["data-dir"] !== undefined;
+		const query = { config, number, isJson: argv.json, isFolderNamed, isHttpInherited };
 		if (argv.dir !== undefined && argv.watch) checkFolder(argv.dir);
 		const renderWork = (dir: string): Promise<string> => workReports(dir, argv.json, config.node);
 		const renderState = async (maxWidth: number): Promise<string> => {
@@ -137,6 +139,8 @@ interface Query {
 	readonly number: number | null;
 	readonly isJson: boolean;
 	readonly isFolderNamed: boolean;
+	/** Whether --http is only a port in the environment, which may be meant for `run`, as in our Docker image. */
+	readonly isHttpInherited: boolean;
 }
 
 interface Report {
@@ -147,17 +151,19 @@ interface Report {
 }
 
 /** Collects the nodes' states over the control channel or HTTP. Throws CommandError if no node answers. */
-async function findStates({ config, number, isJson, isFolderNamed }: Query, selection: Selection): Promise<Report> {
+async function findStates(query: Query, selection: Selection): Promise<Report> {
+	const { config, number, isJson, isFolderNamed, isHttpInherited } = query;
 	const { runningNodes, occupants, node } = selection;
 	const explainNoNode = (message: string): never => {
 		throw new CommandError(`${describeNoNode(selection)}; ${message}`);
 	};
+	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
+	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
+	if (isHttpInherited && runningNodes.length > 0 && haveChannels) return askLocally(selection);
 	if (config.given.has("http") && (number === null || runningNodes.length === 0)) {
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
-	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
 	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
