@@ -233,7 +233,9 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 		const end = words.findIndex((word, at) => at > index + 1 && !leftOver.includes(word));
 		const parts = words.slice(index + 1, end === -1 ? undefined : end);
 		const isList = option.endsWith("peers") || parts.some((part) => /^,|,$/.test(part));
-		if (parts.length < 2 || !isList) continue;
+		if (parts.length < 2) continue;
+		if (option === "--hours") return `--hours: a schedule with spaces needs quotes: write --hours "${parts.join(" ")}"`;
+		if (!isList) continue;
 		const list = parts.flatMap((part) => part.split(",")).filter((item) => item !== "");
 		return `${option}: unexpected space in the list "${parts.join(" ")}": write ${option} ${list.join(",")}`;
 	}

@@ -210,6 +210,8 @@ async function work(
 		await workers.pause();
 		return problems.unsaved;
 	};
+	if (config.hours !== null) log(`working only at these times: ${config.hours.description}`);
+	if (config.hours?.doubt !== undefined) log(`warning: ${config.hours.doubt}`);
 	const pauses = createPauses(config, { dataDir, ownLoad, onPause, log });
 	if (process.platform !== "win32") process.on("SIGUSR1", pauses.toggle);
 	pauses.start();

@@ -30,6 +30,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"outsider-refused": "a connection was refused because the two ends do not have the same network key",
 	"visitor-refused":
 		"a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) was reached",
+	"schedule-doubtful": "`--hours` probably means something other than intended; `hint` shows the likely spelling",
 	"open-to-all": "anyone who can reach the node can join; to prevent that, use `--network-key`",
 	"dashboard-open":
 		"anyone who can reach the HTTP port can reset the node or put it to sleep; see [access](http.md#access)",

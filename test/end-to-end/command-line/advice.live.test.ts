@@ -39,6 +39,7 @@ const CASES: readonly Case[] = [
 	},
 	{ wrong: `${NODE} --stale-after 3`, advice: /raise it above (\d+)/, right: `${NODE} --stale-after $1.1` },
 	{ wrong: `${NODE} --peers PORT2, PORT3`, advice: /write (--peers [\d,]+)/, right: `${NODE} $1` },
+	{ wrong: `${NODE} --hours mon-sun 0-24`, advice: /write --hours "(\S+) 0-24"/, right: `${NODE} --hours $1` },
 	{ wrong: `${NODE} --hours night`, advice: /as in 22-6, (\S+)/, right: `${NODE} --hours $1` },
 	{ before: "mkdir -m 500 'a&b'", wrong: `${NODE} --data-dir a&b`, advice: /run "(chmod .*)"/, fix: "$1" },
 	{ before: "ln -s gone gimps-data", wrong: NODE, advice: /(\S+) is a link .* delete the link/, fix: "rm $1" },
