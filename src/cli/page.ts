@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { CommandError } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainArgumentError } from "../platform/file-error.ts";
 import { howToBuild, howToInstallOptionalPackages } from "../platform/install-advice.ts";
 import { attempt } from "../common/attempt.ts";
 import { waitForBuiltFile } from "../platform/built-files.ts";
@@ -72,6 +72,6 @@ function copy({ source, marker }: BuiltFile, target: string): string | null {
 		writeFileSync(target, readFileSync(source));
 		return null;
 	} catch (error) {
-		return explainFileError(error, target);
+		return explainArgumentError(error, target);
 	}
 }

@@ -9,7 +9,7 @@ import { LOOPBACK } from "../common/address.ts";
 import { type Config, optionGroup } from "../options/reading.ts";
 import { integer } from "../options/values.ts";
 import { formatNetworkKey } from "../net/network-key.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainArgumentError } from "../platform/file-error.ts";
 import { ownAddresses, reachableAddress } from "../platform/own-addresses.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
@@ -32,7 +32,7 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 			// Remove the empty file that a failed write leaves on a full disk.
 			if (code !== "EEXIST") rmSync(file, { force: true });
 			throw new CommandError(
-				code === "EEXIST" ? `${file} already exists: choose another name` : explainFileError(error, file),
+				code === "EEXIST" ? `${file} already exists: choose another name` : explainArgumentError(error, file),
 			);
 		}
 		process.stderr.write(

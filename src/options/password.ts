@@ -2,7 +2,7 @@
 // never from the command line, which all users of a machine can see.
 import { isLoopback } from "../common/address.ts";
 import { Password } from "../common/password.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainArgumentError } from "../platform/file-error.ts";
 import { ContentError, parser, path, readTextFile } from "./values.ts";
 
 export const PASSWORD_VARIABLE = "GIMPS_NODE_HTTP_PASSWORD";
@@ -46,6 +46,6 @@ function readPasswordFile(file: string): string {
 	try {
 		return readTextFile(file);
 	} catch (error) {
-		throw new Error(`must be a file with a password (${explainFileError(error, file)})`, { cause: error });
+		throw new Error(`must be a file with a password (${explainArgumentError(error, file)})`, { cause: error });
 	}
 }

@@ -3,7 +3,7 @@
 // causes a UsageError that says what is wrong and what to give instead.
 import { closestMatch, didYouMean } from "../common/closest-match.ts";
 import { excerpt } from "../common/printable-name.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainArgumentError } from "../platform/file-error.ts";
 import * as parse from "./values.ts";
 import { PASSWORD_VARIABLE } from "./password.ts";
 
@@ -169,12 +169,7 @@ function readConfigFile(
 	const pathText = toText(commandLine["config"]) ?? variableOf(environment, "config", table["config"]!);
 	if (pathText === undefined) return {};
 	const path = parseOption(parse.path, { source, text: pathText });
-	let value: unknown;
-	try {
-		value = JSON.parse(parse.readTextFile(path));
-	} catch (error) {
-		throw new UsageError(`--config: cannot read the file: ${explainFileError(error, path)}`);
-	}
+	const value = readJsonFile(path);
 	if (typeof value !== "object" || value === null || Array.isArray(value)) {
 		throw new UsageError(`--config: ${path} must contain one JSON object, such as {"port": 5001}`);
 	}
@@ -194,6 +189,34 @@ function readConfigFile(
 	// Skip null values, which programs that generate config files often write for unset options.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));
+}
+
+function readJsonFile(path: string): unknown {
+	let text = "";
+	try {
+		text = parse.readTextFile(path);
+		return JSON.parse(text);
+	} catch (error) {
+		const reason = error instanceof SyntaxError ? explainJson(path, text, error) : explainArgumentError(error, path);
+		throw new UsageError(`--config: cannot read the file: ${reason}`);
+	}
+}
+
+/** What people write in a config file, although JSON forbids it, and the remedy. */
+const JSON_MISTAKES = [
+	[/\/[/*]|#/, "has a comment, which JSON does not allow: delete it"],
+	[/,\s*[\]}]/, "has a comma after the last item, which JSON does not allow: delete it"],
+	[/['\u2018\u2019\u201C\u201D]/, 'has quotes that JSON does not allow: use plain double quotes (")'],
+	[/[a-z][\w-]*\s*:/i, "has a name without quotes: put it in double quotes"],
+] as const;
+
+function explainJson(path: string, text: string, { message }: SyntaxError): string {
+	const withoutStrings = text.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, '""');
+	for (const [pattern, problem] of JSON_MISTAKES) {
+		const at = withoutStrings.search(pattern);
+		if (at !== -1) return `line ${withoutStrings.slice(0, at).split("\n").length} of ${path} ${problem}`;
+	}
+	return `${path} is not valid JSON (${message}): write one object, such as {"port": 5001}`;
 }
 
 const PREFIX = environmentName("");

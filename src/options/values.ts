@@ -8,7 +8,7 @@ import { formatAddress, parseAddress, parseHost } from "../common/address.ts";
 import { printableName } from "../common/printable-name.ts";
 import { encodingOf } from "../common/text-encoding.ts";
 import { type NetworkKey, parseNetworkKey } from "../net/network-key.ts";
-import { explainFileError } from "../platform/file-error.ts";
+import { explainArgumentError } from "../platform/file-error.ts";
 import { readLimitedSync } from "../platform/retrying-files.ts";
 import { logicalCores } from "../platform/resources.ts";
 
@@ -224,7 +224,9 @@ export const networkKey = parser("string | URL", (given): NetworkKey => {
 	try {
 		text = readTextFile(file);
 	} catch (error) {
-		throw new Error(`must be a file created with gimps-node key (${explainFileError(error, file)})`, { cause: error });
+		throw new Error(`must be a file created with gimps-node key (${explainArgumentError(error, file)})`, {
+			cause: error,
+		});
 	}
 	const key = parseNetworkKey(text.trim());
 	if (key === undefined) throw new Error("must be a complete copy of a file created with gimps-node key");

@@ -58,6 +58,12 @@ export function explainFileError(error: unknown, path: string | undefined = path
 	);
 }
 
+/** Like explainFileError(), for a file that the user has named. If it is a folder, the name is at fault. */
+export function explainArgumentError(error: unknown, path: string): string {
+	const isFolder = attempt(() => statSync(path).isDirectory(), false);
+	return isFolder ? `${path} is a folder where a file is needed: name a file in it` : explainFileError(error, path);
+}
+
 /**
  * Explains what blocks this path or one of its parents: a file where a folder is needed, the reverse, or a broken link.
  * Undefined if nothing does.
@@ -71,7 +77,7 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 		return `${path} is a file where a folder is needed: rename it, or choose another folder`;
 	}
 	if (!isFolder && stats?.isDirectory() === true) {
-		return `${path} is a folder where a file is needed: name a file instead, or rename the folder`;
+		return `${path} is a folder where a file is needed: rename the folder`;
 	}
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
 	return target === undefined

@@ -308,3 +308,17 @@ test.for([
 test.for(["false", "False", "NO", "off", "0"])("GIMPS_NODE_JOIN=%s joins no network", (value) => {
 	expect(() => readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_JOIN: value })).toThrow("omit it to join none");
 });
+
+test.each([
+	['{\n// mine\n"port": 5001}', /line 2 .* has a comment/],
+	['{"name": "a//b,]",\n"port": 5001,\n}', /line 2 .* has a comma after the last item/],
+	["{'port': 5001}", /line 1 .* use plain double quotes/],
+	["{port: 5001}", /line 1 .* a name without quotes/],
+	['{"port": 5001', /not valid JSON .* such as/],
+])("explains the mistake in the config file %j", (text, message) => {
+	expect(() => readConfig(NODE_OPTIONS, { config: configFile(text) }, {})).toThrow(message);
+});
+
+test.each(["config", "network-key", "http-password-file"])("asks for a file if --%s names a folder", (name) => {
+	expect(() => readConfig(NODE_OPTIONS, { [name]: folder }, {})).toThrow("is needed: name a file in it");
+});

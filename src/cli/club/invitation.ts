@@ -14,6 +14,7 @@ import { isCount } from "../../common/json-values.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { readSavedText } from "./saved-mail.ts";
+import { explainArgumentError, isSystemError } from "../../platform/file-error.ts";
 
 /** The name of the invitation's copy in the data folder. A service reads the copy, so the original can be deleted. */
 export const COPY_FILE = "invitation.txt";
@@ -60,7 +61,7 @@ export function formatInvitation(invitation: Invitation): string {
 
 /** Reads an invitation as it was written, or as a mail program or a word processor has saved it. */
 export async function readInvitationFile(path: string): Promise<Invitation> {
-	const { kind, text, alternatives = [] } = await readSavedText(readLimitedSync(path, MAX_FILE_MIB), hasInvitation);
+	const { kind, text, alternatives = [] } = await readSavedText(readBytes(path), hasInvitation);
 	const remedy = "save the invitation itself as plain text, or ask for it as an attachment";
 	if (kind !== null && !hasInvitation(text)) {
 		throw new CommandError(`${path} is ${kind}, and contains no readable invitation: ${remedy}`);
@@ -70,6 +71,14 @@ export async function readInvitationFile(path: string): Promise<Invitation> {
 	const isAnother = (body: string): boolean => attempt(() => unpack(body), json) !== json;
 	if (alternatives.some((each) => attempt(() => bodiesIn(each), []).some(isAnother))) throw differentInvitations();
 	return invitation;
+}
+
+function readBytes(path: string): Buffer {
+	try {
+		return readLimitedSync(path, MAX_FILE_MIB);
+	} catch (error) {
+		throw isSystemError(error) ? new CommandError(explainArgumentError(error, path)) : error;
+	}
 }
 
 function differentInvitations(): CommandError {

@@ -6,7 +6,7 @@ import { assertIntact, computeTwice, resultWithChecksum, withChecksum } from "..
 import { type Certificate, type CertificateRequest, EngineError } from "../engine.ts";
 import { isResidue, isZero } from "../integers/residue-bytes.ts";
 import { MD5_DIGITS } from "../limits.ts";
-import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { explainArgumentError, isSystemError } from "../../platform/file-error.ts";
 import { saveStoreFor } from "../saves/saves.ts";
 import { restartAfterDamage } from "../sequence/restart.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
@@ -69,6 +69,6 @@ async function readStart(path: string, exponent: number): Promise<Unshifted> {
 		}
 		return start;
 	} catch (error) {
-		throw isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
+		throw isSystemError(error) ? new EngineError(explainArgumentError(error, path)) : error;
 	}
 }

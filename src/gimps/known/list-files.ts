@@ -10,7 +10,7 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { excerpt } from "../../common/printable-name.ts";
 import { encodingOf } from "../../common/text-encoding.ts";
-import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { explainArgumentError, isSystemError } from "../../platform/file-error.ts";
 import { StorageError } from "../../storage/types.ts";
 
 const FIRST_BYTES_HEX = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as const;
@@ -121,7 +121,7 @@ async function* pipedZipEntries(bytes: AsyncIterable<Uint8Array>, archiveName: s
 function unreadable(name: string, error: unknown): StorageError {
 	if (error instanceof StorageError) return error;
 	const reason = isSystemError(error)
-		? explainFileError(error, name)
+		? explainArgumentError(error, name)
 		: `${name} is incomplete or damaged (${excerpt((error as Error).message)}): download it again`;
 	return new StorageError("unusable", `cannot read the list: ${reason}`);
 }

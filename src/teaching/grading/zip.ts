@@ -40,6 +40,8 @@ const EDGE_BYTES = 2 ** 17;
 const LOCAL_HEADER = { signature: "PK\u0003\u0004", bytes: 30, nameLengthAt: 26, extraLengthAt: 28 };
 const METHODS = { stored: 0, deflate: 8, deflate64: 9 };
 
+/** Ignored files count too, because each must be read from the archive's directory. In a folder they cost nothing. */
+const TOO_MANY_ENTRIES = `${LIMITS.entries} entries, including ignored ones such as node_modules; extract it and try again`;
 const DAMAGED = "the archive is damaged";
 const READER_OPTIONS = {
 	useWebWorkers: false,
@@ -102,7 +104,7 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 	let hasUnknownCodePage = false;
 	const reader = Object.assign(new Reader(bytes), { size: bytes.size, readUint8Array: bytes.read });
 	for await (const entry of new ZipReader(reader, READER_OPTIONS).getEntriesGenerator()) {
-		if (offsets.push(entry.offset) > LIMITS.entries) throw exceeds(`${LIMITS.entries} entries`);
+		if (offsets.push(entry.offset) > LIMITS.entries) throw exceeds(TOO_MANY_ENTRIES);
 		dataEnd = Math.max(dataEnd, entry.offset + entry.compressedSize);
 		// Drop "." and ".." from the path, as unzip does.
 		const names = entry.filename.split("/").filter((name) => !/^\.{0,2}$/.test(name));
