@@ -2,6 +2,7 @@
 // would be false.
 import { expect, it } from "vitest";
 import { overviewOf } from "../../src/status/describe/overview.ts";
+import { testsWorthShowing } from "../../src/status/describe/running-tests.ts";
 import { readState } from "../../src/status/reading.ts";
 
 const NOW = new Date(2027, 0, 1, 12).getTime() / 1_000;
@@ -164,4 +165,14 @@ it("lists a factor with its value, and no residue as a factor", () => {
 	const results = ["factor", "composite"].map((outcome) => ({ exponent: 11, outcome, value: "23", timestamp: NOW }));
 	expect(overview({ hunt: { results } }).results.rows.map(({ cells }) => cells[1])).toEqual(["factor 23", "composite"]);
 	expect(overview({}, { settled: { factored: 3 } }).results.rows).toEqual([]);
+});
+
+it("a test of seconds is not shown even at its end, and a large one even without an estimate", () => {
+	const testing = [
+		{ exponent: 9_689, done: 1, to_go: 1 },
+		{ exponent: 216_091, done: 0.5, to_go: 10 },
+		{ exponent: 160_000_391, done: 0, to_go: 0 },
+	];
+	const shown = testsWorthShowing(readState({ search: { testing } }));
+	expect(shown.map(({ exponent }) => exponent)).toEqual([216_091, 160_000_391]);
 });

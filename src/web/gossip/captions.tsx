@@ -317,6 +317,8 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	if (broadcast.isComplete && bypassed.length > 0) {
 		detail = `${network.namesOf(bypassed, 4)} did not receive this message, but found or learned the prime separately.`;
 	}
+	const isOvertaken = network.states.some(({ biggest_prime }) => biggest_prime > find.exponent);
+	if (isOvertaken && !isLate && unconfirmed.length === 0) detail += " A larger one has followed.";
 	const finders = creditedFinders(network.states, find.exponent);
 	if (finders.length > 1) detail = `The nodes credit different finders: ${network.namesOf(finders, 4)}.`;
 	return { headline, emphasis: describeSpread(broadcast), detail };

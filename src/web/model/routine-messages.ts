@@ -28,7 +28,9 @@ export function summarise(
 	let routineCount = 0;
 	for (const line of lines) {
 		const lastRow = rows.at(-1);
-		const isCollapsed = isRoutine(line) && ++routineCount > MAX_ROUTINE_ROWS && !mustShow(line);
+		// Introductions come in bursts, which would displace the newest PINGs, so even the newest are collapsed.
+		const isIntro = line.kind === "message" && isIntroduction(line);
+		const isCollapsed = isRoutine(line) && (isIntro || ++routineCount > MAX_ROUTINE_ROWS) && !mustShow(line);
 		if (isCollapsed && lastRow?.kind === "summary") lastRow.lines.push(line);
 		else if (rows.length >= maxRows) break;
 		else rows.push(isCollapsed ? { kind: "summary", lines: [line], timestamp: line.timestamp } : line);

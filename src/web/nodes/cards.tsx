@@ -94,11 +94,7 @@ function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: 
 	if (line?.kind !== "message") return null;
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
 	const text = `On ${message}, your code should ${should}.`;
-	return (
-		<p class="bad first-mistake" title={text}>
-			{text}
-		</p>
-	);
+	return <p class="bad first-mistake">{text}</p>;
 }
 
 /** Explains why a node does not respond, and what will happen next. */
