@@ -569,7 +569,7 @@ describe("the page", skipFor(noBrowser), () => {
 		}
 		await page.goto(small.dashboard.url);
 		await show("gossip");
-		await page.getByRole("heading", { name: /power of 3,/ }).waitFor();
+		await page.getByRole("heading", { name: /filled a gap .*power of 3,/ }).waitFor();
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.locator(".caption", { hasText: "All 4 agree" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();
