@@ -373,7 +373,7 @@ describe("the page", skipFor(noBrowser), () => {
 			}
 			await show("nodes");
 			await page.getByLabel("other messages").check();
-			await card(3).locator(".row", { hasText: "+ 144 HAVE" }).first().waitFor();
+			await card(3).locator(".row", { hasText: "+ 143 HAVE" }).first().waitFor();
 		};
 
 		test("summarises routine messages, and a click on a PRIME shows how it spread", async () => {
@@ -407,11 +407,11 @@ describe("the page", skipFor(noBrowser), () => {
 			await log.press("ArrowDown");
 			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
 			// The arrow keys pass the collapsed rows without expanding them.
-			for (let press = 0; press < 6; press++) await page.keyboard.press("ArrowDown");
+			for (let press = 0; press < 7; press++) await page.keyboard.press("ArrowDown");
 			await log.locator(".row.active", { hasText: "PRIME" }).waitFor();
 			await page.keyboard.press("Home");
 			await page.keyboard.press("ArrowRight");
-			for (let press = 0; press < 15; press++) await page.keyboard.press("ArrowDown");
+			for (let press = 0; press < 14; press++) await page.keyboard.press("ArrowDown");
 			const active = await log.getAttribute("aria-activedescendant");
 			await expect.poll(() => page.locator(`#${active}`).innerText()).toContain("130 journals");
 			await page.getByText("how much of each node").waitFor();
