@@ -1,4 +1,4 @@
-// The lines of a node's log on the dashboard: messages, protocol violations, evictions, and the output of the user's code.
+// The lines of a node's log on the dashboard: messages, violations, evictions, and the output of the user's code.
 import type { LogLine, Message } from "../../status/message-entries.ts";
 import type { RespondState } from "../../status/observations.ts";
 import { type MessageGroup, presentationOf } from "./message-types.ts";
