@@ -150,7 +150,7 @@ export class MessageLog {
 		this.#findsSinceReset?.add(SELF, report);
 	}
 
-	#addToFinds({ call: _call, decisions: _decisions, ...entry }: MessageEntry): void {
+	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
 		// Ignore the exponents 0 and 1, which faulty nodes may announce. The lowest valid one is TEST_BROADCAST_EXPONENT,
 		// which is 2.
