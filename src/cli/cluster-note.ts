@@ -4,6 +4,7 @@ import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf } from "../common/loose-json.ts";
+import { type DataDirChoice, findHostFolder } from "../control/host-folder.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { readTextSync } from "../platform/locked-files.ts";
@@ -21,8 +22,12 @@ export function noteDashboard(dataDir: string, basePort: number, url: string): v
 	}, undefined);
 }
 
-/** The URLs of the dashboards of the clusters that run in this folder. */
-export function findDashboards(dataDir: string): string[] {
+/** The URLs of the dashboards of the clusters that run in the data folder, or in this machine's host folder. */
+export function findDashboards(choice: DataDirChoice): string[] {
+	return [findHostFolder(choice) ?? [], choice["data-dir"]].flat().flatMap(dashboardsIn);
+}
+
+function dashboardsIn(dataDir: string): string[] {
 	const notes = attempt(() => readdirSync(dataDir), []).filter((name) => /^cluster-\d+\.json$/.test(name));
 	return notes.flatMap((name) => dashboardIn(join(dataDir, name)) ?? []);
 }

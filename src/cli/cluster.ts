@@ -30,6 +30,7 @@ import { ignoreOutputErrors } from "../platform/output.ts";
 import { prepareAssignment, printAssignment, viewOfAssignment } from "./cluster-assignment.ts";
 import { type ClusterPlan, type Mode, openMode } from "./cluster-modes.ts";
 import { noteDashboard } from "./cluster-note.ts";
+import { dataDirOfNode } from "../control/host-folder.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, nodeCommand } from "./command.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
@@ -86,7 +87,9 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		const assignmentOptions =
 			config.respond === null ? {} : { ...prepareAssignment(config.respond), nice: String(nice) };
 		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
-		await runCluster({ config, nodeOptions, command: nodeCommand(argv) });
+		// Keep the cluster's own files beside its first node. Each node chooses its folder itself.
+		const dataDir = dataDirOfNode(config, `node-${config["base-port"]}`);
+		await runCluster({ config: { ...config, "data-dir": dataDir }, nodeOptions, command: nodeCommand(argv) });
 	},
 });
 

@@ -5,6 +5,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
+import { chooseDataDir, type DataDirChoice } from "../control/host-folder.ts";
 import { SHARED_OPTIONS } from "../options/options.ts";
 import { type Config, optionGroup, UsageError } from "../options/reading.ts";
 import { integer, path } from "../options/values.ts";
@@ -17,6 +18,8 @@ import type {
 	TestResult,
 	WorkOptions,
 } from "../engine/engine.ts";
+import { hasBegun, hasBegunVerification } from "../engine/saved-work.ts";
+import { remoteHolder } from "../storage/folder-lease.ts";
 import * as limits from "../engine/limits.ts";
 import {
 	gimpsCertificate,
@@ -57,6 +60,15 @@ async function runTask<Result>(
 	return result;
 }
 
+/**
+ * The data folder for a task, given a check for its save files. That is this machine's host folder if the saves are
+ * there, or if the task is new and another machine has locked the shared folder.
+ */
+function dataDirOfTask(choice: DataDirChoice, hasSaves: (dataDir: string) => boolean): string {
+	const shared = choice["data-dir"];
+	return chooseDataDir(choice, (own) => hasSaves(own) || (!hasSaves(shared) && remoteHolder(shared) !== undefined));
+}
+
 function withExponent(yargs: Argv) {
 	return yargs
 		.option("json", JSON_OPTION)
@@ -89,7 +101,8 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
-		const { type: kind, threads, nice, kernel, "data-dir": dataDir } = config;
+		const { type: kind, threads, nice, kernel } = config;
+		const dataDir = dataDirOfTask(config, (folder) => hasBegun(folder, exponent, kind.toLowerCase()));
 		/** The iteration at which to stop, if only part of the test is wanted. */
 		const interim = config.iterations ?? undefined;
 		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
@@ -100,7 +113,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		if (!hasProof && (config["proof-power"] ?? 0) > 0) {
 			throw new UsageError("--proof-power: only a complete test with --type prp can have a proof");
 		}
-		const { proof, description } = hasProof ? await chooseProofFor(exponent, config) : {};
+		const { proof, description } = hasProof ? await chooseProofFor(exponent, { ...config, "data-dir": dataDir }) : {};
 		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
 		await runTask(
@@ -194,7 +207,9 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	handler: async (config, argv) => {
 		const exponent = config.b1 === null ? parseExponent(argv.exponent) : parseTestableExponent(argv.exponent);
 		const search = chooseSearch(exponent, config);
-		const { threads, nice, memory, "data-dir": dataDir } = config;
+		const { threads, nice, memory } = config;
+		const work = search.method === "TF" ? "factoring" : "p-1";
+		const dataDir = dataDirOfTask(config, (folder) => hasBegun(folder, exponent, work));
 		await runTask(
 			{
 				json: argv.json,
@@ -265,8 +280,10 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	describe: "Run the squarings for a GIMPS certificate",
 	builder: (yargs) => withExponent(yargs),
 	examples: [["$0 certify 110503 --squarings 432 --start M110503.start", "Ctrl-C saves, and the same command resumes"]],
-	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
+	handler: async (config, argv) => {
+		const { squarings, start, aid, threads } = config;
 		const exponent = parseTestableExponent(argv.exponent);
+		const dataDir = dataDirOfTask(config, (folder) => hasBegun(folder, exponent, "cert"));
 		if (squarings === null || start === null) {
 			throw new UsageError("pass both --squarings and --start: the number of squarings and their start value");
 		}
@@ -301,7 +318,9 @@ export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 	examples: [
 		["$0 verify gimps-data/proof/M110527-5.proof", "the exit code is 0 if the proof is valid, and 1 if it is not"],
 	],
-	handler: async ({ threads, nice, "data-dir": dataDir }, argv) => {
+	handler: async (config, argv) => {
+		const { threads, nice } = config;
+		const dataDir = dataDirOfTask(config, hasBegunVerification);
 		const verdict = await runTask(
 			{ json: argv.json, subject: argv.file, threads, nice, dataDir, needsNoLock: true },
 			(engine, options) => engine.verifyProof(argv.file, options),

@@ -45,7 +45,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			if (isClosed(dataDir)) {
 				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
 			}
-			for (const url of findDashboards(dataDir)) report(`the cluster in this folder has its own dashboard at ${url}`);
+			for (const url of findDashboards(config)) report(`the cluster in this folder has its own dashboard at ${url}`);
 		}
 		const http = await startClusterHttp({
 			host: config["http-host"],
@@ -65,7 +65,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		const stopping = new AbortController();
 		if (usesFolder) {
 			report(`watching for nodes in ${dataDir}`);
-			void watchFolder(dataDir, http.nodes, report, stopping.signal);
+			void watchFolder({ ...config, "data-dir": dataDir }, http.nodes, report, stopping.signal);
 		}
 		warnIfDashboardIsOpen(config, (line) => process.stderr.write(`${line}\n`));
 		await new Promise<void>(onStopSignal);

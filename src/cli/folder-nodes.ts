@@ -3,7 +3,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { remoteHolder } from "../storage/folder-lease.ts";
 import { channelOf, connectHttp, isListening } from "../control/channel.ts";
-import { nodesIn } from "../control/occupants.ts";
+import type { DataDirChoice } from "../control/host-folder.ts";
+import { findNodes } from "../control/occupants.ts";
 import type { WatchedNodes } from "../http/nodes.ts";
 import { isClosed } from "./local-nodes.ts";
 
@@ -11,17 +12,20 @@ const POLL_INTERVAL_MS = 1_000;
 
 /** Adds each node of the folder to `nodes` once it runs, until `stop` is aborted. Nodes that exit stay in the list. */
 export async function watchFolder(
-	dataDir: string,
+	choice: DataDirChoice,
 	nodes: WatchedNodes,
 	report: (line: string) => void,
 	stop: AbortSignal,
 ): Promise<void> {
 	const explained = new Set<string>();
+	/** The present folder of each node, which changes if the node moves to the host folder. */
+	const folders = new Map<string, string>();
 	while (!stop.aborted) {
-		for (const { name, folder } of nodesIn(dataDir)) {
+		for (const { name, folder } of findNodes(choice)) {
+			folders.set(name, folder);
 			if (nodes.list.some(({ url }) => url === name)) continue;
 			if (await isListening(folder)) {
-				nodes.add({ url: name, connect: (signal) => connectHttp(folder, signal) });
+				nodes.add({ url: name, connect: (signal) => connectHttp(folders.get(name)!, signal) });
 				report(`showing ${name}`);
 			} else if (!explained.has(name)) {
 				const reason = whyUnreachable(folder);

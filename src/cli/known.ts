@@ -1,11 +1,13 @@
 // The `known` command: imports lists of factors and tests that GIMPS publishes into a data folder, so that its nodes
 // need not repeat that work. It can be used while the nodes are running.
 import { excerpt } from "../common/printable-name.ts";
+import { hostFoldersIn, sharedFolderOf } from "../control/host-folder.ts";
 import { checkRange, SHARED_OPTIONS } from "../options/options.ts";
 import { type Config, optionGroup } from "../options/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, isInvalid, ListParser } from "../gimps/known/list-parser.ts";
+import { listsFolder } from "../daemon/compute/shared-lists.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { defineCommand, parseFileArgument } from "./command.ts";
@@ -35,13 +37,21 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	],
 	handler: async (config, { file }) => {
 		checkRange(config);
-		makeFolder(config["data-dir"]);
-		const store = new KnownStore(config["data-dir"]);
+		const folder = listsFolder(config);
+		makeFolder(folder);
+		const store = new KnownStore(folder);
 		try {
 			for (const path of file) for await (const list of listsIn(path)) await importList(store, list, config);
 		} finally {
 			store.close();
 		}
+		const shared = sharedFolderOf(config);
+		if (shared === undefined || hostFoldersIn(shared).length === 0) return;
+		const note =
+			folder === shared
+				? "other machines that share this folder copy the lists when their nodes start: restart those nodes"
+				: `only this machine uses the lists in ${folder}: run this command on the other machines, too`;
+		process.stderr.write(`${note}\n`);
 	},
 });
 

@@ -3,10 +3,10 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { DATA_DIR_OPTION } from "../options/host-folder.ts";
-import { integer } from "../options/values.ts";
+import { integer, path } from "../options/values.ts";
 import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
 import { describeWhereabouts, findOccupants, isRunning, type Occupant, type Place } from "../control/occupants.ts";
+import { DATA_DIR } from "../control/work-files.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";
@@ -16,7 +16,7 @@ import { isInUse } from "../storage/idle-folders.ts";
 import { folderOfService } from "./service/managers.ts";
 
 export const LOCAL_NODE_OPTIONS = {
-	"data-dir": { help: "data folder of the running node", ...DATA_DIR_OPTION },
+	"data-dir": { help: "data folder of the running node", fallback: DATA_DIR, read: path },
 	node: {
 		help: "select a node in that folder by port, --id or job number; default: all",
 		read: integer(0, Number.MAX_SAFE_INTEGER),
@@ -44,8 +44,8 @@ export interface Selection extends NodeChoice {
  * Resolves --node, which may be a port, an id or a job number. A folder's name shows only one of these, so if no active
  * folder matches, the running nodes are asked for their ports and ids.
  */
-export async function select({ "data-dir": dataDir, dir = ".", node }: NodeChoice): Promise<Selection> {
-	const choice = { "data-dir": dataDir, dir, node };
+export async function select({ "data-dir": dataDir, given, dir = ".", node }: NodeChoice): Promise<Selection> {
+	const choice = { "data-dir": dataDir, given, dir, node };
 	const occupants = await findOccupants(choice);
 	let chosen = occupants.filter(({ number }) => node === null || number === node);
 	if (node !== null && chosen.every(({ state }) => state === "stopped")) {

@@ -164,7 +164,7 @@ function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: Me
  * default port is used alone, unless the others are compute cluster jobs.
  */
 async function findDatabaseFolders(
-	{ "data-dir": dataDir, port }: Config<typeof RESULTS_OPTIONS>,
+	{ "data-dir": dataDir, given, port }: Config<typeof RESULTS_OPTIONS>,
 	node: number | null,
 ): Promise<NodeFolders> {
 	const asNamed = (folder: string): NodeFolders => ({
@@ -174,7 +174,7 @@ async function findDatabaseFolders(
 		remarks: [],
 	});
 	if (existsSync(databasePath(dataDir))) return asNamed(dataDir);
-	const { occupants, chosen } = await select({ "data-dir": dataDir, node });
+	const { occupants, chosen } = await select({ "data-dir": dataDir, given, node });
 	const mayHaveDatabase = (folder: string): boolean => existsSync(databasePath(folder)) || isClosed(folder);
 	const all = occupants.filter(({ kind, folder }) => kind === "node" && mayHaveDatabase(folder));
 	const exact = all.find(({ number }) => number === (node ?? port));

@@ -164,7 +164,7 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
+	const dashboards = haveChannels ? [] : findDashboards(selection);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
 	// Send the password only to a dashboard of this data folder, because an unrelated program may be listening on the

@@ -7,6 +7,7 @@ import { attempt } from "../common/attempt.ts";
 import { databasePath } from "../storage/database.ts";
 import { isSilent, remoteHolder } from "../storage/folder-lease.ts";
 import { isInUse } from "../storage/idle-folders.ts";
+import { type DataDirChoice, findHostFolder, hasOtherOwner } from "./host-folder.ts";
 import { hasMarker } from "./markers.ts";
 import { continues, type Job, lastJobIn, type QueuedJob, queuedJobs } from "./slurm-queue.ts";
 import { DATA_DIR, STATUS_FILE } from "./work-files.ts";
@@ -36,7 +37,7 @@ export interface Occupant extends Found {
 	readonly mayBeQueued: boolean;
 }
 
-export interface Place {
+export interface Place extends DataDirChoice {
 	/** The data folder of nodes, or the folder of one node. */
 	readonly "data-dir": string;
 	/** The folder of `gimps-node work`, or of a Slurm array of such jobs. Default: the parent of the data folder. */
@@ -73,7 +74,7 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 		if (jobs === undefined) return { ...stopped, mayBeQueued: true };
 		return jobs.some((queued) => continues(queued, job)) ? { ...stopped, state: "queued" } : stopped;
 	};
-	return Promise.all([...nodesIn(dataDir), ...workIn(dir)].filter(only).map(locate));
+	return Promise.all([...findNodes(place), ...workIn(dir)].filter(only).map(locate));
 }
 
 /**
@@ -132,10 +133,26 @@ export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant)
 }
 
 /**
+ * Lists the node folders that a command applies to. If this machine has a host folder, these are the nodes in it, and
+ * the rest of the shared data folder, except for the nodes of other machines. Slurm jobs belong to no machine.
+ */
+export function findNodes(choice: DataDirChoice): Found[] {
+	const hostFolder = findHostFolder(choice);
+	if (hostFolder === undefined) return nodesIn(choice["data-dir"]);
+	const own = nodesIn(hostFolder);
+	const isOfOtherMachine = (folder: string): boolean =>
+		lastJobIn(folder) === undefined && (hasOtherOwner(folder) || remoteHolder(folder) !== undefined);
+	const rest = nodesIn(dirname(hostFolder)).filter(
+		({ name, folder }) => !own.some((node) => node.name === name) && !isOfOtherMachine(folder),
+	);
+	return [...own, ...rest];
+}
+
+/**
  * Lists the node folders in a data folder. A folder that a user has renamed, such as node-sophie, counts if it has a
  * database.
  */
-export function nodesIn(dataDir: string): Found[] {
+function nodesIn(dataDir: string): Found[] {
 	const hasDatabase = (folder: string): boolean => existsSync(databasePath(folder));
 	const nodes = pathsIn(dataDir, /^node-/)
 		.map((folder) => namedAfter(folder, "node"))

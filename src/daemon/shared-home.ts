@@ -1,46 +1,71 @@
-// Lets machines with a shared home folder all run the same --lan command. The first one keeps the default data folder,
-// and each of the others moves to a subfolder (config/host-folder.ts).
-import { join } from "node:path";
+// Chooses a node's data folder, so that machines with a shared home folder can all run the same --lan command. The
+// first one keeps the node's folder in gimps-data, and the others use their host folders (control/host-folder.ts).
+// A start that is refused because of a port creates no key and no folder, and records no owner.
+import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { readLimitedSync, writeFileSync } from "../platform/retrying-files.ts";
+import {
+	dataDirOfNode,
+	findHostFolder,
+	hasOtherOwner,
+	hostFolderName,
+	isOtherHost,
+	noteMachine,
+	noteOwner,
+	sharedFolderOf,
+} from "../control/host-folder.ts";
+import type { NodeConfig } from "../options/options.ts";
+import { checkCanListen } from "../platform/any-port.ts";
 import { waitUntil } from "../platform/wait-until.ts";
 import { lockHolder } from "../storage/data-folder.ts";
 import { remoteHolder } from "../storage/folder-lease.ts";
+import { hasIdentity } from "../storage/identity.ts";
 import { StorageError } from "../storage/types.ts";
-import { DEFAULT_DATA_DIR, hostFolder } from "../options/host-folder.ts";
-import type { NodeConfig } from "../options/options.ts";
 import { nodeFolder } from "./create-node.ts";
 
-/**
- * The file in a node's folder that names the owning machine, so that no other machine takes the folder while the owner
- * is off.
- */
-const OWNER_FILE = "host.txt";
 /**
  * How long to wait for the lock holder's name. When machines start together, the winner writes its name just after it
  * has taken the lock.
  */
 const HOLDER_WAIT_SECONDS = 3;
 
-/** Calls `start` with the config, or with this machine's own data folder if the default belongs to another machine. */
+/** Calls `start` with the config, or with this machine's host folder if the node belongs there. */
 export async function startInOwnFolder<T>(config: NodeConfig, start: (config: NodeConfig) => Promise<T>): Promise<T> {
-	if (!config.lan || config.given.has("data-dir") || config["data-dir"] !== DEFAULT_DATA_DIR) return start(config);
+	const shared = sharedFolderOf(config);
+	const startIn = async (dataDir: string): Promise<T> => {
+		const chosen = { ...config, "data-dir": dataDir };
+		if (!attempt(() => hasIdentity(nodeFolder(chosen)), true)) await checkPorts(chosen);
+		const started = await start(chosen);
+		if (shared !== undefined && dataDir !== shared) noteMachine(dataDir);
+		else if (shared !== undefined && config.lan) noteMachine(nodeFolder(chosen));
+		return started;
+	};
 	const folder = nodeFolder(config);
-	const moved = { ...config, "data-dir": hostFolder() };
-	const ownerFile = join(folder, OWNER_FILE);
-	if (isOtherHost(attempt(() => readLimitedSync(ownerFile, 1).toString().trim(), ""))) return start(moved);
+	const dataDir = dataDirOfNode(config, basename(folder));
+	const hostFolder = findHostFolder(config);
+	// A job must not move, because its next run may be on another host.
+	const mayMove = config.lan || (hostFolder !== undefined && typeof config.job !== "number");
+	if (dataDir !== shared || !mayMove) return startIn(dataDir);
+	const ownFolder = hostFolder ?? join(shared, hostFolderName());
+	if (hasOtherOwner(folder)) return startIn(ownFolder);
 	try {
-		return await start(config);
+		return await startIn(shared);
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		await waitUntil(() => lockHolder(folder) !== 0, HOLDER_WAIT_SECONDS);
 		const holder = remoteHolder(folder)?.host ?? "";
 		if (!isOtherHost(holder)) throw error;
-		attempt(() => writeFileSync(ownerFile, `${holder}\n`), undefined);
-		return start(moved);
+		const started = await startIn(ownFolder);
+		noteOwner(folder, holder);
+		return started;
 	}
 }
 
-function isOtherHost(host: string): boolean {
-	return host !== "" && hostFolder(host) !== hostFolder();
+/** Tries the ports of a new node in advance. The node itself needs its key and database before it can listen. */
+function checkPorts(config: NodeConfig): Promise<void> {
+	const { port, http, visitors, lan, given } = config;
+	return checkCanListen([
+		{ host: lan && !given.has("host") ? "0.0.0.0" : config.host, port },
+		...(http === null ? [] : [{ host: config["http-host"], port: http }]),
+		...(visitors === null ? [] : [{ host: "0.0.0.0", port: visitors }]),
+	]);
 }

@@ -16,9 +16,14 @@ export async function savedShares(dataDir: string): Promise<Map<number, number>>
 	return shares;
 }
 
-/** Whether the folder has any work file for this exponent. With "cert", only certificate work counts. */
-export function hasBegun(dataDir: string, exponent: number, work: "cert" | "" = ""): boolean {
+/** Whether the folder has a work file for this exponent. `work`, such as "cert", "ll" or "p-1", selects one kind. */
+export function hasBegun(dataDir: string, exponent: number, work = ""): boolean {
 	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(`M${exponent}-${work}`));
+}
+
+/** Whether the folder has a save of the verification of any proof. */
+export function hasBegunVerification(dataDir: string): boolean {
+	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(VERIFICATION_PREFIX));
 }
 
 export interface SavedRun {

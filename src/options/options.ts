@@ -4,7 +4,6 @@
 // cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
-import { DATA_DIR_OPTION } from "./host-folder.ts";
 import { PASSWORD_OPTION } from "./password.ts";
 import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
@@ -164,7 +163,8 @@ export const SHARED_OPTIONS = {
 	},
 	"data-dir": {
 		help: "folder for the node's key, results and save files",
-		...DATA_DIR_OPTION,
+		fallback: "gimps-data",
+		read: parse.path,
 	},
 	config: { help: 'JSON file with options, as in {"port": 5001}', read: parse.path },
 };

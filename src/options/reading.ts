@@ -18,8 +18,6 @@ interface Option<T> {
 	readonly group?: string;
 	/** The default value, as text. */
 	readonly fallback?: string;
-	/** Returns a default that replaces `fallback` on this machine, if there is one. */
-	readonly localFallback?: () => string | undefined;
 	/** Set for boolean options, which need no value on the command line. */
 	readonly isFlag?: true;
 	/** The value to use if the option is passed without one, as in a bare --join. */
@@ -126,9 +124,9 @@ export function readConfig<Table extends Options>(
 	const gathered = gatherOptions(table, commandLine, environment);
 	const given = new Set([...gathered.keys(), ...Object.keys(parsed)].filter((name) => parsed[name] !== null));
 	const values: Record<string, unknown> = { ...parsed, given };
-	for (const [name, { read, readVariable = read, fallback, localFallback }] of Object.entries(table)) {
+	for (const [name, { read, readVariable = read, fallback }] of Object.entries(table)) {
 		if (name in parsed) continue;
-		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: localFallback?.() ?? fallback };
+		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
 		const parser = source === environmentName(name) ? readVariable : read;
 		values[name] = text === undefined ? null : parseOption(parser, { source, text });
 		// Reject a repeated option that takes a single string, because joining its values with commas would silently change

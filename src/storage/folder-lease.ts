@@ -16,8 +16,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { isMissingFile, isSystemError } from "../platform/file-error.ts";
-import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
+import { isSameMachine, type Machine, thisMachine } from "../platform/machine.ts";
+import { processExists } from "../platform/process-exists.ts";
 import { renameSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import {
 	addFence,
@@ -63,11 +64,7 @@ const WATCH_INTERVAL_MS = 250;
 const FILE_LENGTH = 512;
 
 /** Where a process runs, and how it sees the folder. */
-interface Place {
-	readonly host: string;
-	/** Identifies the running kernel. Empty except on Linux. */
-	readonly boot: string;
-	readonly isLocalDisk: boolean;
+interface Place extends Machine {
 	readonly device: string;
 	readonly folderInode: string;
 	readonly lockInode: string;
@@ -174,7 +171,7 @@ export function remoteHolder(folder: string): Holder | undefined {
 		const holder = parse(readLease(folder));
 		if (holder === undefined) return undefined;
 		const here = placeOf(folder);
-		const hasOtherName = holder.host !== here.host && holder.folderInode === here.folderInode;
+		const hasOtherName = isOnOtherHost(holder, here) && holder.folderInode === here.folderInode;
 		return hasOtherName || isBeyondLock(holder, here) ? holder : undefined;
 	}, undefined);
 }
@@ -193,22 +190,25 @@ export async function isSilent(folder: string, { signal, timing = LEASE_TIMING }
  * folder is free on this host. If not, the lease was left by a crash or power cut on this host, or was copied with the
  * folder.
  */
-function isBeyondLock(holder: Place, here: Place): boolean {
+function isBeyondLock(holder: Holder, here: Place): boolean {
 	const isLocalDisk = holder.isLocalDisk && here.isLocalDisk;
 	const isSameMount = holder.boot === here.boot && holder.device === here.device;
 	if (!isLocalDisk && !isSameMount) return true;
 	const isCopy = holder.folderInode !== here.folderInode;
 	// Host names don't matter on a local disk: all containers that use it share one kernel, and so obey the same lock.
-	const isOtherHost = !isLocalDisk && holder.host !== here.host;
+	const isOtherHost = !isLocalDisk && isOnOtherHost(holder, here);
 	return !isCopy && (isOtherHost || holder.lockInode !== here.lockInode);
+}
+
+/** Whether the holder has another host name, and not just an earlier name of this machine. */
+function isOnOtherHost(holder: Holder, here: Place): boolean {
+	return holder.host !== here.host && !isSameMachine(holder, here, processExists(holder.pid));
 }
 
 function placeOf(folder: string): Place {
 	const { dev, ino } = statSync(folder, { bigint: true });
 	return {
-		host: hostname(),
-		boot: attempt(() => readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim(), ""),
-		isLocalDisk: isOnLocalDisk(folder),
+		...thisMachine(folder),
 		device: String(dev),
 		folderInode: String(ino),
 		lockInode: String(statSync(join(folder, "lock.sqlite"), { bigint: true, throwIfNoEntry: false })?.ino),
@@ -271,8 +271,9 @@ function hold(folder: string, self: Holder, options: LeaseOptions): () => void {
 			// The disk may have been remounted since the last check.
 			if (currentDevice() !== device) reportReturn();
 			// Ignore a failed heartbeat. If it keeps failing, another host may take the folder over, which the check before
-			// each write detects.
-			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
+			// each write detects. The heartbeat has the present host name, so that a renamed machine recognizes its lease.
+			const latest = { ...self, host: hostname(), device, beats: ++beats, time: Date.now() };
+			attempt(() => renew(fence.leaseFile, latest), undefined);
 		} else if (tenure === "out-of-reach" && missedBeats++ * timing.heartbeatMs >= patienceMs()) {
 			lose(opened.showsDeletion() ? "or its lock.lease was deleted" : STAYED_AWAY);
 		}

@@ -45,7 +45,7 @@ it.for([
 it("a cluster's note leads to its dashboard", () => {
 	const folder = new OldFolder(bed, "e13a9227-cluster");
 	folder.write("cluster-25211.json", folder.read("cluster-25211.json").replace("8053", String(process.ppid)));
-	expect(findDashboards(folder.path)).toEqual(["http://127.0.0.1:25210"]);
+	expect(findDashboards({ "data-dir": folder.path })).toEqual(["http://127.0.0.1:25210"]);
 });
 
 it.for(["try.jsonl", "redundant.jsonl"])("%s is parsed with all its fields", (file) => {

@@ -7,6 +7,8 @@ import { isLoopback, parseAddress } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { checkRange, NODE_OPTIONS } from "../../options/options.ts";
 import { optionGroup, UsageError } from "../../options/reading.ts";
+import { chooseDataDir } from "../../control/host-folder.ts";
+import { copySharedLists, listsFolder } from "../../daemon/compute/shared-lists.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { formatNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -48,8 +50,9 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 			"move your club to another range",
 		],
 	],
-	handler: (config, { file, "network-key": keyFile }) => {
-		const { from, to, peers, given, "data-dir": dataDir } = config;
+	handler: async (config, { file, "network-key": keyFile }) => {
+		const { from, to, peers, given } = config;
+		const dataDir = chooseDataDir(config, (hostFolder) => existsSync(join(hostFolder, COPY_FILE)));
 		if (from === null) throw new UsageError("an invitation needs a range: pass --from");
 		checkRange({ from, to });
 		const bootstrap = config["dht-bootstrap"] ?? [];
@@ -57,7 +60,8 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 			throw new UsageError(`specify at most ${MAX_ADDRESSES} addresses: one is enough`);
 		}
 		if (existsSync(file)) throw new CommandError(`${file} already exists: choose another name`);
-		const facts = importedFacts(dataDir, from, to);
+		await copySharedLists(config, (line) => process.stderr.write(`${line}\n`));
+		const facts = importedFacts(listsFolder(config), from, to);
 		const key = formatNetworkKey(config["network-key"] ?? randomBytes(32));
 		const ofFolder = joinedInvitation(dataDir);
 		const besideKey = typeof keyFile === "string" ? joinedInvitation(dirname(keyFile)) : undefined;

@@ -1,11 +1,14 @@
 // The `join` command: turns an invitation to a private search (invitation.ts) into options for `run`, which the user's
 // own options override. It then runs the node or installs it as a service.
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { chooseDataDir, dataDirOfNode } from "../../control/host-folder.ts";
 import { checkNode, NODE_OPTIONS } from "../../options/options.ts";
 import { type Config, flagOption, gatherOptions, optionGroup, readConfig, readSecrets } from "../../options/reading.ts";
 import { integer } from "../../options/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
+import { listsFolder } from "../../daemon/compute/shared-lists.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
 import { withFreePort } from "../../platform/any-port.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -39,12 +42,12 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 	],
 	handler: async ({ timerScale }, argv) => {
 		const invitation = await readInvitationFile(argv.file);
-		const config = { ...configOf(invitation, argv), timerScale };
+		const config = { ...withOwnDataDir(configOf(invitation, argv)), timerScale };
 		checkNode(config);
 		const isJob = config.job !== null;
 		// Each job gets its own folder, because different hosts must not share the database of imported lists.
 		const folder = isJob ? join(config["data-dir"], `node-${config.job}`) : config["data-dir"];
-		await importInvitation(invitation, folder);
+		await importInvitation(invitation, folder, isJob ? folder : listsFolder(config));
 		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
 		await runOrInstall(service, argv, async (onState) => {
 			const runOn = async (port: number): Promise<void> => {
@@ -56,6 +59,14 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		});
 	},
 });
+
+/** Selects this machine's host folder if the node is in it, or if the node is new and the machine has joined there. */
+function withOwnDataDir(config: Config<typeof JOIN_OPTIONS>): Config<typeof JOIN_OPTIONS> {
+	const name = `node-${config.job ?? config.id ?? config.port}`;
+	const isNew = config.job === null && !existsSync(join(config["data-dir"], name));
+	const ofClub = chooseDataDir(config, (hostFolder) => isNew && existsSync(join(hostFolder, KEY_FILE)));
+	return { ...config, "data-dir": dataDirOfNode({ ...config, "data-dir": ofClub }, name) };
+}
 
 function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>>): Config<typeof JOIN_OPTIONS> {
 	const { network, usesDht, bootstrap, peers, from, to, key } = invitation;
@@ -73,7 +84,7 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 /**
  * Stores the invitation in the data folder unless it is already there. The copy is written last, to mark completion.
  */
-async function importInvitation(invitation: Invitation, dataDir: string): Promise<void> {
+async function importInvitation(invitation: Invitation, dataDir: string, listsDir: string): Promise<void> {
 	const read = (name: string): string | undefined => attempt(() => readTextSync(resolve(dataDir, name)), undefined);
 	const write = (name: string, text: string): void =>
 		writeAtomicallySync(resolve(dataDir, name), text, { mode: 0o600 });
@@ -89,7 +100,7 @@ async function importInvitation(invitation: Invitation, dataDir: string): Promis
 	if (earlierKey !== undefined && read(COPY_FILE) === copy) return;
 	makeFolder(dataDir);
 	if (invitation.facts.length > 0) {
-		const store = new KnownStore(dataDir);
+		const store = new KnownStore(listsDir);
 		await store.add("invitation", Math.floor(Date.now() / 1_000), invitation.facts).finally(() => store.close());
 	}
 	write(KEY_FILE, invitation.key);

@@ -5,6 +5,7 @@ import { type NodeConfig, protocolNice } from "../../options/options.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { storeRunDetails } from "../../gimps/run-details.ts";
 import { EngineAdapter } from "./engine-adapter.ts";
+import { listsFolder } from "./shared-lists.ts";
 import { KnownLists } from "./known-lists.ts";
 import { ProofFiles } from "./proofs/proof-files.ts";
 import type { SearchEngine } from "./search-engine.ts";
@@ -79,7 +80,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	};
 	const isJob = typeof config.job === "number";
 	const lists = new KnownLists({
-		config: isJob ? { ...config, "data-dir": folder } : config,
+		config: { ...config, "data-dir": isJob ? folder : listsFolder(config) },
 		isJob,
 		key,
 		feed,

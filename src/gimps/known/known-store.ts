@@ -138,6 +138,12 @@ export class KnownStore {
 		return query<[number]>(this.#database, "SELECT coalesce(max(id), 0) FROM readings")[0]![0];
 	}
 
+	/** The name and time of each import, oldest first. */
+	imports(): { readonly name: string; readonly time: number }[] {
+		const rows = query<[string, number]>(this.#database, "SELECT name, time FROM readings ORDER BY id");
+		return rows.map(([name, time]) => ({ name, time }));
+	}
+
 	/** Returns up to `limit` factors that were imported after `afterImport`, in ascending order of their exponents. */
 	factors(afterImport: number, aboveExponent: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
 		const sql =

@@ -1,5 +1,6 @@
 // Hosts in network namespaces that all run the same --lan command, and name servers that fail.
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { NodeState } from "../../../src/status/node-state.ts";
@@ -141,6 +142,32 @@ test("machines with a shared home keep their own folders, in whatever order they
 		const again = await start(HOSTS[index]!, COMMAND, "home");
 		expect(await again.logged("listening")).toMatchObject({ key: (await nodes[index]!.logged("listening"))["key"] });
 	}
+});
+
+test("a refused start changes nothing, and an open dashboard sees the node that moves", async () => {
+	await start("lab1", COMMAND, "home");
+	const dashboard = run("lab2", "dashboard --http 8080", "home");
+	await expect.poll(() => dashboard.stdout + dashboard.stderr).toContain("not showing node-5001");
+	const list = (): string[] => ["", "node-5001"].flatMap((name) => readdirSync(join(folder, "home/gimps-data", name)));
+	const refused = run("lab2", COMMAND, "home");
+	expect((await refused.ended).code).toBe(1);
+	expect(refused.stderr).toContain("port 8080 is in use");
+	expect(list().filter((name) => name.startsWith("host"))).toEqual([]);
+	await start("lab2", `${COMMAND} --http 8081`, "home");
+	await expect.poll(() => dashboard.stdout + dashboard.stderr).toMatch(/(?<!not )showing node-5001/);
+});
+
+test("a machine that is renamed while its node runs is not taken for another one", async () => {
+	const node = await start("lab1", "--lan --id 7");
+	const onMachine = ["nsenter", `--target=${node.child.pid}`, "--uts", "--net"];
+	// Suspend the node, so that no heartbeat reports the new name.
+	node.child.kill("SIGSTOP");
+	execFileSync(onMachine[0]!, [...onMachine.slice(1), "hostname", "dhcp-17"]);
+	const options = { cwd: join(folder, "lab1"), program: [...onMachine, ...seededProgram()] };
+	const second = bed.run("--lan --id 7 --port 5002 --workers 0".split(" "), options);
+	await expect.poll(() => second.child.exitCode).toBe(1);
+	node.child.kill("SIGCONT");
+	expect(readdirSync(join(folder, "lab1/gimps-data"))).toEqual(["node-7"]);
 });
 
 test("connects to a name that has only an IPv6 address", async () => {
