@@ -2,6 +2,8 @@
 
 /** The modulus and every number that is squared must stay below this, so that no product or sum reaches 2^53. */
 export const MAX_MODULUS = 30e9;
+/** The exponent's bits are read with 32-bit operators. */
+export const MAX_POWER = 2 ** 31 - 1;
 
 /**
  * To square a number, one operand is split into a high and a low part at this value, so that both partial products are
@@ -12,7 +14,7 @@ const SPLIT = 2 ** 17;
 const NO_REDUCTION_BELOW = 4_096;
 
 /**
- * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless the
+ * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to MAX_POWER. Unless the
  * exponent is a power of two, the base must be at most 100, and base * modulus / 2 below MAX_MODULUS.
  */
 export function powerModulo(base: number, exponent: number, modulus: number): number {
