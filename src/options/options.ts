@@ -8,7 +8,7 @@ import { PASSWORD_OPTION } from "./password.ts";
 import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
-import { KERNEL_CHOICES, MAX_TRANSFORM_EXPONENT } from "../engine/limits.ts";
+import { KERNEL_CHOICES } from "../engine/limits.ts";
 import {
 	EVICT_INTERVAL_MS,
 	GENERATE_INTERVAL_MS,
@@ -106,8 +106,8 @@ export const SHARED_OPTIONS = {
 		fallback: "shared",
 		read: parse.oneOf(["shared", "alone"] as const),
 	},
-	from: { help: "lowest exponent to search", fallback: "2", read: searchExponent(2) },
-	to: { help: "highest exponent to search; default: no limit", read: searchExponent(3) },
+	from: { help: "lowest exponent to search", fallback: "2", read: parse.integer(2, LARGEST_EXPONENT) },
+	to: { help: "highest exponent to search; default: no limit", read: parse.integer(3, LARGEST_EXPONENT) },
 	kind: {
 		help: "test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll",
 		fallback: "auto",
@@ -380,19 +380,6 @@ function withHelpGroups<Table extends Options>(table: Table): Table {
 	return Object.fromEntries(
 		Object.entries(table).map(([name, option]) => [name, { ...option, group: groupOf(name) }]),
 	) as Table;
-}
-
-/**
- * Creates a parser for a bound of the search range. The wire format sets the maximum, which is lower than the engine's.
- */
-function searchExponent(min: number): parse.Parser<number> {
-	const read = parse.integer(min, LARGEST_EXPONENT);
-	return parse.parser(read.type, (given) => {
-		const isTooLarge = ["string", "number"].includes(typeof given) && Number(given) > LARGEST_EXPONENT;
-		if (!isTooLarge) return read(given);
-		const remedy = `"gimps-node work" tests exponents up to ${MAX_TRANSFORM_EXPONENT}`;
-		throw new Error(`must be a whole number from ${min} to ${LARGEST_EXPONENT}, the limit for nodes (${remedy})`);
-	});
 }
 
 function kibOption(help: string, fallbackBytes: number, maxKib: number) {

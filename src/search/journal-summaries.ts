@@ -5,7 +5,7 @@
 // The name is a journal record too, so it is signed and remains known while its owner is offline. Older releases
 // forward it without reading it.
 import { printableName } from "../common/printable-name.ts";
-import type { Batch } from "./batch.ts";
+import { type Batch, decodedRecords } from "./batch.ts";
 import { type MemberStatus, statusIn } from "./member-status.ts";
 import type { WireRecord } from "./record.ts";
 
@@ -61,7 +61,9 @@ export function nameToWire(name: string): WireRecord {
 	return [NAME_EXPONENT, "N", name];
 }
 
-export function summarize({ key, seq, time, records }: Batch): BatchSummary {
+export function summarize(batch: Batch): BatchSummary {
+	const { key, seq, time } = batch;
+	const records = decodedRecords(batch);
 	const count = (wanted: string): number => records.filter(([, kind]) => kind === wanted).length;
 	const name = records.findLast(([exponent, kind]) => exponent === NAME_EXPONENT && kind === "N")?.[2];
 	const tests = records.filter(([, kind]) => kind === "L" || kind === "R");

@@ -64,8 +64,8 @@ describeFields("LEASE", [
 	[
 		"blocks",
 		(cells) => lease({ cells }),
-		[ascending(64), [280e6]],
-		[ascending(65), [280e6 + 1], [8, 8], [9, 8], [-1], ""],
+		[ascending(64), [400e6]],
+		[ascending(65), [400e6 + 1], [8, 8], [9, 8], [-1], ""],
 	],
 	["signature", (sig) => lease({ sig }), [SIG], NOT_SIGS],
 ]);

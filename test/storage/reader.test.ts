@@ -40,6 +40,23 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 		expect(found.slice(0, 100)).toEqual(batches.map(({ batch }) => batch));
 	});
 
+	it("finds a large exponent in a batch that an older release has stored", async () => {
+		const writer = await open();
+		await writer.write({ batches: [new JournalMaker().batch([[3, "F@332192909", "1046407663351"]])] });
+		await writer.close();
+		const count = (): number => {
+			const reader = new DatabaseReader(folder);
+			const batches = [...reader.batches({ from: 332_192_909, to: 332_192_909 })];
+			reader.close();
+			return batches.length;
+		};
+		expect(count()).toBe(1);
+		const raw = new DatabaseSync(join(folder, "ledger.sqlite"));
+		raw.exec("UPDATE pages SET low = 3, high = 3");
+		raw.close();
+		expect(count()).toBe(1);
+	});
+
 	it("reads a closed database, and returns only the batches of a range and a key", async () => {
 		const [one, other] = [new JournalMaker(), new JournalMaker()];
 		const writer = await open();

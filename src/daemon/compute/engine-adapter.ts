@@ -13,7 +13,8 @@ import type { TestingState } from "../../status/observations.ts";
 import type { Input } from "../../search/core/events.ts";
 import type { Verdict } from "../../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../../protocol/limits.ts";
-import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT, MIN_ENGINE_EXPONENT } from "../../search/exponents.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../../engine/limits.ts";
+import { isKnownMersenne, passesLucasLehmer, MIN_ENGINE_EXPONENT } from "../../search/exponents.ts";
 import { FailurePause } from "../../search/failure-pause.ts";
 import type { Proof } from "../../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../../search/shared/events.ts";
@@ -330,6 +331,6 @@ export class EngineAdapter {
  * primes instead.
  */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
-	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
+	const seconds = exponent > MAX_TRANSFORM_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
 	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
 }

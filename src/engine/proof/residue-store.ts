@@ -14,7 +14,7 @@ import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from ".
 import { ensureFolder, open, renameSync, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 
-/** How many residues may be held in memory while they cannot be written to disk. Each takes up to 35 MB. */
+/** How many residues may be held in memory while they cannot be written to disk. Each takes up to 50 MB. */
 const MAX_PENDING = 8;
 /**
  * The memory limit for pending residues while the disk is unreachable. Lowering the power would not help then, so more

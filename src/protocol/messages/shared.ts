@@ -52,6 +52,8 @@ export interface Have {
 	readonly leases?: number | undefined;
 	/** The version of the shared search's messages that the sender uses. */
 	readonly version?: number | undefined;
+	/** In the first HAVE: the largest exponent that the sender accepts in a lease. Default: MAX_LEGACY_EXPONENT. */
+	readonly largest?: number | undefined;
 }
 
 /**
@@ -65,13 +67,14 @@ export type Want = readonly [key: string, from: number, count: number];
  * the search.
  */
 export function readHave(value: unknown): Have | undefined {
-	const { heads, forks, sum, leases, version } = fieldsOf(value);
+	const { heads, forks, sum, leases, version, largest } = fieldsOf(value);
 	if (version !== undefined && !isCount(version)) return undefined;
 	if (version !== undefined && version > SHARED_VERSION) return { heads: [], forks: [], version };
 	if (!Array.isArray(heads) || heads.length > limits.MAX_HEADS_PER_MESSAGE || !heads.every(isHead)) return undefined;
 	if (!Array.isArray(forks) || forks.length > limits.MAX_HEADS_PER_MESSAGE || !forks.every(isKey)) return undefined;
 	if ((sum !== undefined && !isCount(sum)) || (leases !== undefined && !isCount(leases))) return undefined;
-	return { heads, forks, sum, leases, version };
+	// An invalid `largest` is ignored, as it is by releases that do not know the field.
+	return { heads, forks, sum, leases, version, ...(isCount(largest) && { largest }) };
 }
 
 /**
@@ -121,6 +124,7 @@ export interface Batch {
 /**
  * A journal record as it is sent and stored. The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K
  * (list of factors), C (finders), N (name), S (status), and those of search/notices.ts.
+ * Records of large exponents are encoded (search/large-records.ts).
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
@@ -142,11 +146,16 @@ function readBatch(value: unknown): Batch | undefined {
 	return { key, seq, prev: prev as string, time, records, sig };
 }
 
-/** Whether the value is a well-formed record. Its kind may be unknown to this version. */
+/** Whether the value is a record that every release accepts in a batch. Its kind may be unknown to this version. */
 export function isWireRecord(wire: unknown): wire is WireRecord {
+	return isRecordUpTo(limits.MAX_LEGACY_EXPONENT, wire);
+}
+
+/** Whether the value is a well-formed record whose exponent is at most `maxExponent`. */
+export function isRecordUpTo(maxExponent: number, wire: unknown): wire is WireRecord {
 	if (!Array.isArray(wire) || wire.length < 2 || wire.length > limits.MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
-	if (!isCount(exponent) || exponent < 3 || exponent > limits.LARGEST_EXPONENT || typeof kind !== "string") {
+	if (!isCount(exponent) || exponent < 3 || exponent > maxExponent || typeof kind !== "string") {
 		return false;
 	}
 	if (kind === "L" || kind === "R") {
@@ -227,8 +236,8 @@ export interface ProofPiece {
 	readonly stored?: true;
 }
 
-/** A generous bound for a position in a proof file. */
-const MAX_POSITION = (limits.MAX_PROOF_POWER + 2) * limits.LARGEST_EXPONENT;
+/** The bound that all releases put on a position in a proof file. It is six times the size of the largest proof. */
+const MAX_POSITION = 3_920_000_000;
 
 export function readProofPiece(value: unknown): ProofPiece | undefined {
 	const { hash, at, bytes, stored } = fieldsOf(value);

@@ -6,6 +6,7 @@
 //   gossip has left in them.
 import { MAX_HEADS_PER_MESSAGE, MAX_JOURNALS } from "../limits.ts";
 import { type Have, type Head, headOf } from "../payloads.ts";
+import { LARGEST_EXPONENT } from "../../protocol/limits.ts";
 import { SHARED_VERSION } from "../../protocol/messages/shared.ts";
 import type { Journal } from "../shared/events.ts";
 import { Throttle } from "../throttle.ts";
@@ -114,10 +115,10 @@ export class Announcer {
 
 	/**
 	 * Sends the first HAVE on a link. It shows that this node takes part in the search, and says how many leases it
-	 * knows.
+	 * knows and how large their exponents may be.
 	 */
 	greet(partner: PartnerState, leaseCount: number): void {
-		this.#sendChecksum([partner], { leases: leaseCount });
+		this.#sendChecksum([partner], { leases: leaseCount, largest: LARGEST_EXPONENT });
 	}
 
 	sendChecksumIfNew(partners: readonly PartnerState[]): void {
@@ -180,7 +181,7 @@ export class Announcer {
 	 * Sends the checksum of all trusted journals, together with the head of this node's journal and the latest known
 	 * forks.
 	 */
-	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
+	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "largest" | "leases"> = {}): void {
 		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;
 		const forks = [...this.#dependencies.forks.keys()].slice(-MAX_HEADS_PER_MESSAGE);

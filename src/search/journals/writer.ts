@@ -6,6 +6,7 @@
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
 import { isWireRecord } from "../../protocol/messages/shared.ts";
+import { decodeRecord, encodeRecord } from "../large-records.ts";
 import type { WireRecord } from "../record.ts";
 import { event, type SearchChange } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
@@ -26,6 +27,7 @@ interface Dependencies extends Pick<
 }
 
 interface Pending {
+	/** The record in the form that is signed (large-records.ts). */
 	readonly record: WireRecord;
 	/**
 	 * The timestamp under which the record will be published, in Unix seconds; undefined until the record is first
@@ -74,12 +76,12 @@ export class Writer {
 	 * waiting would only risk losing the record.
 	 */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
-		this.#add(now, { record, time: undefined }, nextResultInMs);
+		this.#add(now, { record: encodeRecord(record), time: undefined }, nextResultInMs);
 	}
 
 	/** Queues a record that a former key of this node published, keeping its original `time` (Unix seconds). */
 	addAgain(now: number, record: WireRecord, time: number): void {
-		this.#add(now, { record, time }, 0);
+		this.#add(now, { record: encodeRecord(record), time }, 0);
 	}
 
 	#add(now: number, pending: Pending, nextResultInMs: number): void {
@@ -94,7 +96,7 @@ export class Writer {
 	/** Stops signing with this key. Pending records that pass the filter are saved for the next key. */
 	retire(now: number, isKept: (record: WireRecord) => boolean): void {
 		this.isRetired = true;
-		this.#pending = this.#pending.filter(({ record }) => isKept(record));
+		this.#pending = this.#pending.filter(({ record }) => isKept(decodeRecord(record)));
 		this.write(now);
 	}
 
