@@ -59,6 +59,11 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly signal?: AbortSignal | undefined;
 }
 
+/** The memory to allow for a compute process that tests this exponent. */
+export function processBytes(exponent: number): number {
+	return PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent;
+}
+
 /**
  * Divides the cores into workers and threads. For long tests, the answer is stable for a given folder and similar work,
  * so that tests in progress can continue. It changes if the number of tests that fit on the machine changes enough.
@@ -66,9 +71,7 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 export async function divideCores(request: Request, freeBytesOf = freeDiskBytes): Promise<CoreChoice> {
 	const { exponent, dataDir, proof } = request;
 	const cores = request.cores === "all" ? physicalCores() : request.cores;
-	const byMemory = Math.floor(
-		(SHARE_OF_MEMORY * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent),
-	);
+	const byMemory = Math.floor((SHARE_OF_MEMORY * memoryBytes()) / processBytes(exponent));
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		const whyNoThreads = cores === 1 ? "only one core is available" : "extra threads would not speed up this work";
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;

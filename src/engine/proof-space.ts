@@ -159,7 +159,7 @@ async function bytesIn(folders: readonly string[]): Promise<number> {
 	return sizes.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-function bytesOfSaves(exponent: number): number {
+export function bytesOfSaves(exponent: number): number {
 	return RESIDUES_IN_SAVES * Math.ceil(exponent / 8);
 }
 

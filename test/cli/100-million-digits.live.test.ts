@@ -9,6 +9,8 @@ import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
 import { isFullSweep } from "../helpers/long.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { runGimpsNode } from "./gimps-node.ts";
 
 const EXPONENT = 332_192_897;
 const skipReason = diskSkipReason();
@@ -52,8 +54,23 @@ test("P-1 refuses a second stage without memory before it runs the first", async
 	expect(run.stderr).toContain("increase --memory");
 });
 
-test("a node refuses such a range, and names the command that takes it", async () => {
-	const run = bed.run(["--from", String(EXPONENT)], { cwd: bed.folder() });
+test("a club takes such a range, and a factor that one member imports reaches another", async () => {
+	const [port, dataDir, memberDir, folder] = [await freePorts(), bed.folder(), bed.folder(), bed.folder()];
+	const [file, list] = [join(folder, "club.txt"), join(folder, "list")];
+	const range = ["--from=332192909", "--to=332192909"];
+	const invited = await runGimpsNode(["invite", file, ...range, `--peers=${port}`], { dataDir });
+	expect(invited.stderr).toMatch(/9 months.* of memory.* of disk/);
+	writeFileSync(list, "332192909,1046407663351\n");
+	await runGimpsNode(["known", list], { dataDir: memberDir });
+	const founder = await bed.node(["join", file, "--port", String(port), "--data-dir", dataDir]);
+	await bed.node(["join", file, "--data-dir", memberDir]);
+	await founder.logged("range settled");
+	await founder.end("SIGTERM");
+	expect((await runGimpsNode(["results", ...range], { dataDir })).out).toContain('"factors":["1046407663351"]');
+});
+
+test("a node refuses a range that the engine cannot test", async () => {
+	const run = bed.run(["--from", "400000001"], { cwd: bed.folder() });
 	expect((await run.ended).code).toBe(2);
-	expect(run.stderr).toContain("gimps-node work");
+	expect(run.stderr).toContain("400000000");
 });

@@ -10,6 +10,7 @@ import {
 	parseInvitation,
 	readInvitationFile,
 } from "../../src/cli/club/invitation.ts";
+import { describeRequirements } from "../../src/cli/club/requirements.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 
 const INVITATION: Invitation = {
@@ -41,7 +42,8 @@ test.for([
 
 test.for([
 	["not an invitation", INVITATION.key],
-	["newer version", TEXT.replace("INVITATION 1", "INVITATION 2")],
+	["newer version", TEXT.replace("INVITATION 1", "INVITATION 3")],
+	["to 400000000", changed({ to: 400_000_001 })],
 	["damaged", TEXT.slice(0, 200)],
 	["different invitations", TEXT + changed({ from: 9_401 })],
 	["different invitations", `${changed({ from: 9_000 }).slice(0, -60)}\n-- \n${TEXT}`],
@@ -52,6 +54,24 @@ test.for([
 	["false factor", changed({ facts: [{ exponent: 9_689, factor: "19379" }] })],
 ] as const)("a bad invitation is refused: %s", ([message, text]) => {
 	expect(() => parseInvitation(text)).toThrow(message);
+});
+
+test.for([
+	[1, 279_000_000, 280_000_000],
+	[1, 280_000_000, null],
+	[2, 279_000_000, 280_000_001],
+	[2, 280_000_001, null],
+	[2, 332_192_831, 400_000_000],
+] as const)("an invitation has version %i for the range from %i to %s", ([version, from, to]) => {
+	const text = changed({ from, to, facts: [] });
+	expect(text).toContain(`INVITATION ${version}-`);
+	expect(parseInvitation(text)).toMatchObject({ from, to });
+});
+
+test("the default --proof-disk has room for a proof of the largest test that GIMPS accepts", () => {
+	expect(describeRequirements(400_000_000).join(" ")).toMatch(
+		/13 months.* 1\.7 GB of memory.* 7\.3 GB of disk.*power 7/,
+	);
 });
 
 test.for(["गणित क्लब", "ชมรมคณิต", "می\u200Cخواهم", "素数・クラブ"])("a club may be called %s", (network) => {

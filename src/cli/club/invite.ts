@@ -13,17 +13,19 @@ import { KnownStore } from "../../gimps/known/known-store.ts";
 import { formatNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
-import { LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { LARGEST_EXPONENT, MAX_LEGACY_EXPONENT } from "../../protocol/limits.ts";
 import { defineCommand, withFile } from "../command.ts";
 import {
 	COPY_FILE,
 	formatInvitation,
 	type Invitation,
+	isLargeRange,
 	KEY_FILE,
 	MAX_ADDRESSES,
 	MAX_FACTS,
 	parseInvitation,
 } from "./invitation.ts";
+import { describeRequirements } from "./requirements.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 
 const INVITE_OPTIONS = optionGroup("Club:", {
@@ -84,6 +86,7 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 		}
 		const local = [...meeting.peers, ...meeting.bootstrap].find((address) => isLoopback(parseAddress(address)!.host));
 		if (local !== undefined) lines.push(`only members on this machine can reach ${local}: for others, pass HOST:PORT`);
+		if (isLargeRange({ from, to })) lines.push(...describeRequirements(to ?? from));
 		lines.push(`Share it privately; each member, including you, runs: gimps-node join ${file} --name NAME`);
 		process.stderr.write(`${lines.join("\n")}\n`);
 	},
@@ -130,7 +133,9 @@ function joinedInvitation(dataDir: string): Invitation | undefined {
 
 function importedFacts(dataDir: string, from: number, to: number | null): Invitation["facts"] {
 	const store = KnownStore.existsIn(dataDir) ? new KnownStore(dataDir) : undefined;
-	const facts = store?.facts(from, to ?? LARGEST_EXPONENT, MAX_FACTS + 1) ?? [];
+	// Older releases can join a range without an end, but would take a larger entry for damage.
+	const last = to ?? (isLargeRange({ from, to }) ? LARGEST_EXPONENT : MAX_LEGACY_EXPONENT);
+	const facts = store?.facts(from, last, MAX_FACTS + 1) ?? [];
 	store?.close();
 	if (facts.length <= MAX_FACTS) return facts;
 	throw new UsageError(
