@@ -7,14 +7,13 @@
 //   --squarings all           skips none, which takes hours
 //   --proof FILE              keeps the proof in this file; if it exists, nothing is built
 //
-// With the chosen exponent and power, the final squarings must take at least a few seconds. Above
-// the nodes' largest exponent, the rehearsal ends when the builder has folded its proof.
+// With the chosen exponent and power, the final squarings must take at least a few seconds. Below
+// the power 5, the rehearsal ends when the builder has folded its proof.
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { isPrime } from "../../../src/engine/limits.ts";
 import { maxPower } from "../../../src/engine/proof-power.ts";
-import { LARGEST_EXPONENT } from "../../../src/protocol/limits.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { build } from "./build.ts";
 import { transferAndCheck } from "./nodes.ts";
@@ -35,10 +34,9 @@ const exponent = Number(values.exponent);
 const power = Number(values.power);
 const middles = Number(values.middles ?? power);
 const squarings = values.squarings === "all" ? Infinity : Number(values.squarings);
-const isForNodes = exponent <= LARGEST_EXPONENT;
-const minPower = isForNodes ? MIN_POWER : 2;
-if (!(isPrime(exponent) && power >= minPower && power <= maxPower(exponent) && squarings > 0)) {
-	throw new RangeError(`give a prime --exponent, a --power from ${minPower} up, and a positive --squarings or "all"`);
+const isForNodes = power >= MIN_POWER;
+if (!(isPrime(exponent) && power >= 2 && power <= maxPower(exponent) && squarings > 0)) {
+	throw new RangeError('give a prime --exponent, a --power from 2 up, and a positive --squarings or "all"');
 }
 if (!(middles >= 2)) throw new RangeError("--middles must be at least 2");
 

@@ -6,6 +6,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { withChecksum } from "../../../src/engine/checksums.ts";
 import { decodeSave, encodeSave } from "../../../src/engine/saves/save-file.ts";
+import { encodeRecord } from "../../../src/search/large-records.ts";
 import { type PublishedProof, proofToWire } from "../../../src/search/payloads.ts";
 import { openNodeDatabase } from "../../../src/storage/node-database.ts";
 import { JournalMaker } from "../../storage/journal-maker.ts";
@@ -65,7 +66,7 @@ async function publish({ exponent, power, file }: MadeUpProof, folder: string): 
 	writeFileSync(join(folder, "proofs", `${offer.hash}.proof`), content);
 	const journal = new JournalMaker();
 	writeFileSync(join(folder, "identity.pem"), journal.pem, { mode: 0o600 });
-	const batch = journal.batch([[exponent, "R", "0000000000000001", 1], proofToWire(offer)]);
+	const batch = journal.batch([encodeRecord([exponent, "R", "0000000000000001", 1]), encodeRecord(proofToWire(offer))]);
 	const database = await openNodeDatabase({ folder, onReport: console.error });
 	await database.write({ batches: [batch] }, { durable: true });
 	await database.close();
