@@ -72,7 +72,8 @@ it("resume and leave --undo reach a stopped node, and leave a sleeping one", LIM
 	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
 	await command(dir, "pause");
 	await command(dir, "leave");
-	expect(first.status().search).toMatchObject({ above: null, testing: [], leases: [], reservation_count: 1 });
+	expect(first.status().search).toMatchObject({ above: null, leases: [], reservation_count: 1 });
+	expect(first.status().search.testing).toMatchObject([{ exponent: EXPONENT }]);
 	expect(first.status().hunt?.exit_waits_for).toMatch(/^its test of M6972593 to finish, but it is paused/);
 	await first.stop();
 	expect(await command(dir, "resume --node 1")).toMatch(/^0 node-1: not running; the next time it starts, it cont/);

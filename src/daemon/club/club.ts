@@ -206,7 +206,7 @@ export class Club {
 				return {
 					...common,
 					name: this.#config.name ?? (name || self.name),
-					status: this.#ownStatus.current,
+					status: awake ? this.#ownStatus.current : { ...this.#ownStatus.current, activity: "paused" },
 					id: self.id,
 					searchesUnleased: awake && !core.hasGivenUp && (hasSmallLeft || pauseEndsAt !== null),
 					isConnected: false,

@@ -17,6 +17,7 @@ import type { Emit } from "../logging/events.ts";
 import type { Work } from "../logging/search-rate.ts";
 import { PausableVerifier } from "./proofs/pausable-verifier.ts";
 import { SmallTests } from "./small-tests.ts";
+import type { TestingState } from "../../status/observations.ts";
 
 /**
  * Separate pools of compute processes for the search, for peers' claims of primes and for their proofs, so that none
@@ -63,6 +64,8 @@ export interface Computation {
 	 */
 	readonly pause: () => Promise<void>;
 	readonly resume: () => void;
+	/** The running tests and, during a pause, the interrupted ones with their last progress. */
+	readonly testing: () => TestingState[];
 	/** Returns the work done since the node started. */
 	readonly workDone: () => Work;
 	readonly cpuSeconds: () => number;
@@ -136,14 +139,26 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 	const workDone = (): Work => ({ tests: tests.testsDone, squarings: sum(engines.map((each) => each.squarings())) });
 	const cpuSeconds = (): number => sum(engines.map((each) => each.cpuSeconds()));
 	let pauseCount = 0;
+	let interrupted: TestingState[] = [];
+	// A test may be dropped during the pause, or resolved by another node. A solo search keeps no such status.
+	const willResume = ({ exponent }: TestingState): boolean => {
+		const status = core.exponentStatus(now(), exponent);
+		return status === null || status.begunFor !== undefined;
+	};
+	const testing = (): TestingState[] => [...interrupted.filter(willResume), ...tests.running()];
 	const pause = async (): Promise<void> => {
-		if (++pauseCount === 1) feed({ type: "pause", isPaused: true });
+		if (++pauseCount === 1) {
+			interrupted = tests.running().filter(({ purpose }) => purpose === "search");
+			feed({ type: "pause", isPaused: true });
+		}
 		await Promise.all([tests.untilSaved(), verifier.pause()]);
 	};
 	const resume = (): void => {
 		if (--pauseCount > 0) return;
+		interrupted = [];
 		verifier.resume();
 		feed({ type: "pause", isPaused: false });
 	};
-	return { tests, proofs, lists, sharedChecks, searchEngine, engines, handlers, pause, resume, workDone, cpuSeconds };
+	const parts = { tests, proofs, lists, sharedChecks, searchEngine, engines, handlers };
+	return { ...parts, pause, resume, testing, workDone, cpuSeconds };
 }
