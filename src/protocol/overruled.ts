@@ -17,14 +17,17 @@ const MAX_NAMED_RECIPIENTS = 8;
 /** `outputs` are those that the node produced for this one "send" action. */
 export function noticesOnSend(
 	to: readonly number[],
-	{ msg_type, ttl }: Message,
+	{ msg_type, msg_originator, ttl }: Message,
 	outputs: readonly NodeOutput[],
 	recipients: Recipients,
 ): string[] {
 	const sends = outputs.filter((output) => output.type === "send");
 	const reached = new Set(sends.flatMap((send) => send.to.map(({ peer }) => peer)));
+	// Correct code may return a message to an originator that it has only just learned of. Nothing is lost if that fails.
+	const isNewOriginator = (id: number): boolean =>
+		id === msg_originator && recipients.isPeer(id) && !recipients.isConnected(id);
 	const missed = Map.groupBy(
-		to.filter((id) => !reached.has(id)),
+		to.filter((id) => !reached.has(id) && !isNewOriginator(id)),
 		(id) => whyNotSent(id, recipients),
 	);
 	const notices = [...missed].map(([reason, ids]) => {

@@ -122,3 +122,7 @@ it("an assignment's nodes continue with the same, unused msg_id after they are r
 	expect(ids[0]).toBe(ids[1]);
 	expect(ids[0]).toBeGreaterThan(1_790_000_003_150);
 });
+
+it("says nothing about a copy for an originator to which the node is still connecting", () => {
+	expect(noticesOf(sending([5009, 5003], { msg_originator: 5009 }))).toEqual([]);
+});

@@ -157,3 +157,11 @@ test("real calls are judged by the rules, also if the function mistakes a new me
 	]);
 	expect(calls[1]!.situation).toContain("had the same msg_id");
 });
+
+test("a call that threw is explained by its exception", () => {
+	const call = { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions: [] };
+	const { entries } = recordOf([received("PING", 7, { call }), received("PING", 8, { call })]);
+	const message = { msg_type: "PING", msg_id: 8, msg_originator: 2, msg_forwarder: 2, ttl: entries[0].ttl };
+	const error = { kind: "output", is_error: true, text: "TypeError", message };
+	expect([...checkCalls([error, ...entries]).values()].map((each) => each.error)).toEqual([undefined, "TypeError"]);
+});

@@ -11,7 +11,7 @@ import { type Case, situationOf } from "../../teaching/exercise/cases.ts";
 import { type Violation, violationsOf } from "../../teaching/exercise/expectations.ts";
 import { ALL_RULES } from "../../teaching/exercise/rules.ts";
 import { describeActions, nameOf } from "../../teaching/exercise/words.ts";
-import type { Line } from "./log-lines.ts";
+import { isCausedBy, type Line } from "./log-lines.ts";
 
 export interface BrokenRule extends Violation {
 	/** The rule's number in the rules panel. */
@@ -29,6 +29,8 @@ export interface CheckedCall {
 	readonly violations: readonly BrokenRule[];
 	/** The first violation of a rule that counts for the grade. */
 	readonly mistake: BrokenRule | undefined;
+	/** The exception that ended the call. It discards all actions, so the code may implement the broken rules. */
+	readonly error?: string | undefined;
 }
 
 /** Checks each call in a node's log, which is ordered newest first. */
@@ -37,6 +39,7 @@ export function checkCalls(lines: readonly Line[]): Map<Line, CheckedCall> {
 	const seen = new Set<string>();
 	/** For each msg_id, the originator of a message that the function has remembered. */
 	const remembered = new Map<number, number>();
+	const errors = lines.filter((line) => line.kind === "output").filter((line) => line.is_error);
 	for (const line of lines.toReversed()) {
 		if (line.kind !== "message") continue;
 		const { call, msg_originator_key: signer } = fieldsOf(line.raw);
@@ -48,7 +51,8 @@ export function checkCalls(lines: readonly Line[]): Map<Line, CheckedCall> {
 		const rival = remembered.get(line.msg_id);
 		// The node may be any program, so its `call` may have any form.
 		const result = attempt(() => checkCall(line, call as RespondCall, isDuplicate, rival), undefined);
-		if (result !== undefined) checked.set(line, result);
+		const error = result?.did === "did nothing" ? errors.find((each) => isCausedBy(each, line))?.text : undefined;
+		if (result !== undefined) checked.set(line, { ...result, error });
 		seen.add(identity);
 		if (result?.isRemembered === true) remembered.set(line.msg_id, line.msg_originator);
 	}

@@ -13,16 +13,15 @@ interface CallDetailsProps {
 	readonly lines: readonly Line[];
 }
 
-export function CallDetails({ message, call: { situation, did, violations }, lines }: CallDetailsProps) {
+export function CallDetails({ message, call: { situation, did, error, violations }, lines }: CallDetailsProps) {
 	const output = lines.filter((line) => line.kind === "output").filter((line) => isCausedBy(line, message));
-	const error = did === "did nothing" ? output.find((line) => line.is_error) : undefined;
 	const notices = output.filter((line) => line.is_notice === true).map(({ text }) => text);
 	const firstOfEachRule = [...Map.groupBy(violations, ({ rule }) => rule).values()].map((group) => group[0]!);
 	return (
 		<dl class="facts call">
 			{situation !== "" && [<dt>Context</dt>, <dd>{`${situation}.`}</dd>]}
 			<dt>Your code</dt>
-			<dd>{error === undefined ? `${did}.` : `failed: ${error.text}`}</dd>
+			<dd>{error === undefined ? `${did}.` : `failed: ${error}`}</dd>
 			{notices.length > 0 && [<dt>Overruled</dt>, <dd>{`${notices.join("; ")}.`}</dd>]}
 			{violations.length === 0 && notices.length === 0 && [<dt>The rules</dt>, <dd>require nothing else.</dd>]}
 			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map(({ should, number, text, isBonus }) => [

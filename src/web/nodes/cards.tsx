@@ -89,11 +89,13 @@ export function NodeCard({ node, ...logProps }: LogProps & { readonly node: Node
 /** In the assignment, shows the first rule that the code breaks. A rare mistake would soon scroll out of view. */
 function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: NodeRecord }) {
 	const newestFirst = [...view.callsOf(node)].toReversed();
-	const mistakes = newestFirst.flatMap(([line, { mistake }]) => (mistake === undefined ? [] : { ...mistake, line }));
-	const [{ line, should } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
+	const mistakes = newestFirst.flatMap(([line, { mistake, error }]) =>
+		mistake === undefined ? [] : { ...mistake, line, error },
+	);
+	const [{ line, should, error } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
 	if (line?.kind !== "message") return null;
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
-	const text = `On ${message}, your code should ${should}.`;
+	const text = `On ${message}, your code ${error === undefined ? `should ${should}.` : `failed: ${error}`}`;
 	return <p class="bad first-mistake">{text}</p>;
 }
 

@@ -74,7 +74,8 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 		(row.kind === "summary" ? row.lines : [row]).filter((line) => calls.get(line)?.mistake !== undefined).length;
 	const drawNotes = (message: Message) => {
 		const decided = describeDecisions(node.decisionsOn(message), message);
-		const should = newestMistakes.has(message) ? calls.get(message)?.mistake?.should : undefined;
+		const call = newestMistakes.has(message) ? calls.get(message) : undefined;
+		const should = call?.error === undefined ? call?.mistake?.should : undefined;
 		return [
 			decided !== "" && <span class="note">{decided}</span>,
 			should !== undefined && <span class="note bad">{`your code should ${should}`}</span>,
@@ -127,7 +128,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 			>
 				{rows.length === 0 && (
 					<p class="soft" role="option" aria-selected="false">
-						No messages to show.
+						{view.isPaused ? "No messages to show while the logs are paused." : "No messages to show."}
 					</p>
 				)}
 				{rows.map(drawRow)}
