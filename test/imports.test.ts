@@ -39,7 +39,7 @@ const PARTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 		daemon: "options control status http respond gimps engine storage search/core search peer protocol net",
 	},
 	Interfaces: {
-		control: "options status engine storage",
+		control: "options status gimps engine storage",
 		options: "search net",
 		http: "status",
 		respond: "status protocol",

@@ -7,7 +7,7 @@ import { type Config, optionGroup } from "../options/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, isInvalid, ListParser } from "../gimps/known/list-parser.ts";
-import { listsFolder } from "../daemon/compute/shared-lists.ts";
+import { listsFolder } from "../control/shared-lists.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { defineCommand, parseFileArgument } from "./command.ts";

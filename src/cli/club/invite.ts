@@ -8,7 +8,7 @@ import { attempt } from "../../common/attempt.ts";
 import { checkRange, NODE_OPTIONS } from "../../options/options.ts";
 import { optionGroup, UsageError } from "../../options/reading.ts";
 import { chooseDataDir } from "../../control/host-folder.ts";
-import { copySharedLists, listsFolder } from "../../daemon/compute/shared-lists.ts";
+import { copySharedLists, listsFolder } from "../../control/shared-lists.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { formatNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";

@@ -8,7 +8,7 @@ import { checkNode, NODE_OPTIONS } from "../../options/options.ts";
 import { type Config, flagOption, gatherOptions, optionGroup, readConfig, readSecrets } from "../../options/reading.ts";
 import { integer } from "../../options/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
-import { listsFolder } from "../../daemon/compute/shared-lists.ts";
+import { listsFolder } from "../../control/shared-lists.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
 import { withFreePort } from "../../platform/any-port.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";

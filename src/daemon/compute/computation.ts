@@ -5,7 +5,7 @@ import { type NodeConfig, protocolNice } from "../../options/options.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { storeRunDetails } from "../../gimps/run-details.ts";
 import { EngineAdapter } from "./engine-adapter.ts";
-import { listsFolder } from "./shared-lists.ts";
+import { listsFolder } from "../../control/shared-lists.ts";
 import { KnownLists } from "./known-lists.ts";
 import { ProofFiles } from "./proofs/proof-files.ts";
 import type { SearchEngine } from "./search-engine.ts";

@@ -4,14 +4,14 @@
 import { copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "../../common/attempt.ts";
-import { type DataDirChoice, findHostFolder, sharedFolderOf } from "../../control/host-folder.ts";
-import { atExit } from "../../platform/at-exit.ts";
-import { isMissingFile } from "../../platform/file-error.ts";
-import { readTextSync } from "../../platform/locked-files.ts";
-import { isBusy } from "../../storage/sqlite.ts";
-import { KnownStore } from "../../gimps/known/known-store.ts";
-import type { Fact } from "../../gimps/known/list-parser.ts";
+import { attempt } from "../common/attempt.ts";
+import { type DataDirChoice, findHostFolder, sharedFolderOf } from "./host-folder.ts";
+import { atExit } from "../platform/at-exit.ts";
+import { isMissingFile } from "../platform/file-error.ts";
+import { readTextSync } from "../platform/locked-files.ts";
+import { isBusy } from "../storage/sqlite.ts";
+import { KnownStore } from "../gimps/known/known-store.ts";
+import type { Fact } from "../gimps/known/list-parser.ts";
 
 const DATABASE_FILES = ["known.sqlite", "known.sqlite-wal"];
 /** In a host folder: the sizes and times that the shared DATABASE_FILES had when they were last copied. */
