@@ -1,4 +1,6 @@
 // Generates docs/reference/commands.md from what each command tells yargs.
+import { readFileSync } from "node:fs";
+import { posix } from "node:path";
 import { expect, it } from "vitest";
 import yargs, { type Argv, type Options as YargsOption } from "yargs";
 import type { Command } from "../../../src/cli/command.ts";
@@ -7,24 +9,25 @@ import { environmentName } from "../../../src/options/reading.ts";
 import { portableDefault, surface } from "../../promises/surface.ts";
 import { code, expectPage, table } from "./page.ts";
 
-/** The written sections with the limits and special cases of each command, by their page. */
-const DETAILS: Record<string, Record<string, string[]>> = {
-	run: { nodes: ["Addresses and relays", "Workers and threads", "Proofs and primes", "Other programs", "Services"] },
-	cluster: { nodes: ["The nodes of a cluster"], teaching: ["The assignment", "Visitors"] },
-	status: { status: ["The lines of a node", "The overview", "The lines of work", "JSON"] },
-	results: { hunting: ["Result lines", "Exports"] },
-	pause: { nodes: ["While a node is paused"] },
-	dht: { nodes: ["The bootstrap node"] },
-	judge: { teaching: ["The columns of a report"] },
-	class: { teaching: ["During a lesson"] },
-	invite: { hunting: ["Invitations"] },
-	join: { hunting: ["Joining"] },
-	leave: { hunting: ["Leaving"] },
-	drop: { hunting: ["Dropping and taking over"] },
-	known: { hunting: ["Imported lists"] },
-	work: { hunting: ["AutoPrimeNet", "Assignments"], status: ["The status file of work"] },
-	verify: { hunting: ["Verifying"] },
-	torture: { hunting: ["After an error of torture"] },
+/** The written pages that explain each command, relative to docs/. */
+const GUIDES: Record<string, string[]> = {
+	run: ["running/networks", "running/resources", "running/services", "hunting/graphics-cards"],
+	cluster: ["running/cluster", "course/README", "course/classroom"],
+	status: ["reference/status"],
+	dashboard: ["running/dashboard"],
+	results: ["hunting/results"],
+	pause: ["running/control"],
+	dht: ["running/lab"],
+	judge: ["course/lecturers", "course/grading"],
+	class: ["course/classroom"],
+	invite: ["hunting/club"],
+	join: ["hunting/club"],
+	leave: ["running/control"],
+	drop: ["running/control", "hunting/club"],
+	known: ["hunting/planning"],
+	work: ["hunting/gimps", "reference/worktodo", "reference/status"],
+	verify: ["hunting/single-numbers"],
+	torture: ["hunting/single-numbers"],
 };
 
 it("the reference has every command, option and variable", async () => {
@@ -51,11 +54,13 @@ it("the reference has every command, option and variable", async () => {
 	]);
 });
 
-function detailsOf(command: string): string[] {
-	const links = Object.entries(DETAILS[command] ?? {}).flatMap(([page, headings]) =>
-		headings.map((heading) => `[${heading}](${page}.md#${heading.toLowerCase().replaceAll(" ", "-")})`),
-	);
-	return links.length === 0 ? [] : [`Limits and special cases: ${links.join(", ")}.`];
+function guidesOf(command: string): string[] {
+	const links = (GUIDES[command] ?? []).map((page) => {
+		const text = readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), "utf8");
+		const [, title] = /^# (.*)/.exec(text)!;
+		return `[${title}](${posix.relative("reference", page)}.md)`;
+	});
+	return links.length === 0 ? [] : [`See also: ${links.join("; ")}.`];
 }
 
 function sectionOf(name: string, command: Command): string[] {
@@ -78,7 +83,7 @@ function sectionOf(name: string, command: Command): string[] {
 		table(["Examples", "meaning"], examples),
 		table(["Arguments", "meaning"], positionals),
 		...[...groups].map(([group, rows]) => table([group, "meaning", "default", "variable"], rows.map(rowOf))),
-		...detailsOf(name),
+		...guidesOf(name),
 	];
 }
 
