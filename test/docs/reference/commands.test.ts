@@ -30,15 +30,19 @@ const GUIDES: Record<string, string[]> = {
 	torture: ["hunting/single-numbers"],
 };
 
+/** These commands share most options with `run`. Their sections only name those, unless help or default differ. */
+const LIKE_RUN = ["cluster", "join"];
+
 it("the reference has every command, option and variable", async () => {
 	const { words } = await surface();
 	const index: string[] = [];
 	const sections: string[] = [];
+	const rowsOfRun = [...optionTablesOf("run", await COMMAND_GROUPS["Running nodes"].run()).values()].flat();
 	for (const [heading, loaders] of Object.entries(COMMAND_GROUPS)) {
 		const rows: string[][] = [];
 		for (const [name, load] of Object.entries(loaders)) {
 			const command = await load();
-			const section = sectionOf(name, command);
+			const section = sectionOf(name, command, LIKE_RUN.includes(name) ? rowsOfRun : []);
 			const missing = words[name]!.filter((word) => /^--(?!help|version)/.test(word) && !section.join().includes(word));
 			expect(missing, `in the help of ${name}`).toEqual([]);
 			rows.push([`[${name}](#${name})`, command.summary]);
@@ -63,9 +67,31 @@ function guidesOf(command: string): string[] {
 	return links.length === 0 ? [] : [`See also: ${links.join("; ")}.`];
 }
 
-function sectionOf(name: string, command: Command): string[] {
-	const { usage, positionals, options } = declarationsOf(command);
+function sectionOf(name: string, command: Command, rowsOfRun: string[][]): string[] {
+	const { usage, positionals } = declarationsOf(command);
 	const examples = command.examples.map(([line, meaning]) => [code(line.replaceAll("$0", "gimps-node")), meaning]);
+	const tables = [...optionTablesOf(name, command)];
+	const isShared = (row: string[]): boolean => rowsOfRun.some((other) => other.join() === row.join());
+	const shared = tables.flatMap(([, rows]) => rows.filter(isShared)).map(([option]) => option);
+	return [
+		`## ${name}`,
+		`\`gimps-node ${usage}\`: ${command.summary}.`,
+		table(["Examples", "meaning"], examples),
+		table(["Arguments", "meaning"], positionals),
+		...tables.map(([group, rows]) =>
+			table(
+				[group, "meaning", "default", "variable"],
+				rows.filter((row) => !isShared(row)),
+			),
+		),
+		...(shared.length === 0 ? [] : [`These options are the same as for [run](#run): ${shared.join(", ")}.`]),
+		...guidesOf(name),
+	];
+}
+
+/** Returns a table row for each visible option, by the heading of its group. */
+function optionTablesOf(name: string, command: Command): Map<string, string[][]> {
+	const { options } = declarationsOf(command);
 	const rowOf = ([option, { describe = "", default: value, choices }]: [string, YargsOption]): string[] => {
 		const row = command.options[option];
 		const allowed = choices === undefined ? "" : `: ${choices.join(", ")}`;
@@ -77,14 +103,7 @@ function sectionOf(name: string, command: Command): string[] {
 		[...options].filter(([, { hidden }]) => hidden !== true),
 		([, { group = "Options" }]) => group.replace(/:$/, ""),
 	);
-	return [
-		`## ${name}`,
-		`\`gimps-node ${usage}\`: ${command.summary}.`,
-		table(["Examples", "meaning"], examples),
-		table(["Arguments", "meaning"], positionals),
-		...[...groups].map(([group, rows]) => table([group, "meaning", "default", "variable"], rows.map(rowOf))),
-		...guidesOf(name),
-	];
+	return new Map([...groups].map(([group, rows]) => [group, rows.map(rowOf)]));
 }
 
 /** yargs cannot list what a command has declared, so this records the calls of its builder. */
