@@ -82,7 +82,10 @@ describe("the commands of", skipFor(skipReason), () => {
 		start(`GIMPS_NODE_WORKERS=0 ${find("gimps-node --port")}`);
 		await expect.poll(log).toContain("listening");
 		start("gimps-node --port 5002 --peers 5001 --to 13 --generate-every 1");
-		await expect.poll(() => run(find("jq ")), SLOWLY).toContain('{"node":5001,"originator":5002,"forwarder":5002');
+		await expect.poll(() => run(find("jq -sc")), SLOWLY).toContain('{"node":5001,"originator":5002,"forwarder":5002');
+
+		await run(`${find("gimps-node --port")} 2>&1 || true`);
+		expect(await run(find("fromjson"))).toMatch(/"listening"[^]*^\{"msg":"gimps-node: .* is in use/m);
 
 		const warnings = start(find("pino-pretty"));
 		await expect.poll(() => sendJunk().then(warnings.output), SLOWLY).toContain("not-json");
