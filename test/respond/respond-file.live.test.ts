@@ -62,6 +62,7 @@ it("a missing file is reported in one line", async () => {
 	for (const file of [join(folder, "none.ts"), folder]) {
 		await expect(readRespond(file)).rejects.toThrow(`--respond: ${file}: there is no such file`);
 	}
+	await expect(readRespond(folder)).rejects.toThrow("this is a folder");
 });
 
 it("a function in Python can use the names of the original Python exercise, and its errors name its lines", async () => {
