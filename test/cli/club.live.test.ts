@@ -1,5 +1,5 @@
 // Clubs on loopback, with a range that takes seconds.
-import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { parseInvitation } from "../../src/cli/club/invitation.ts";
@@ -88,6 +88,15 @@ test("a member keeps a folder that is named after a random id, and does not chan
 	const other = await runGimpsNode(["join", await invite(`--peers=${port}`)], { dataDir });
 	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with a different key") });
 	expect(await (await bed.node(joining)).logged("listening")).toMatchObject({ key, node });
+});
+
+test("a join that cannot start stores no invitation", async () => {
+	const port = await freePorts();
+	await bed.node(["--port", String(port)]);
+	const dataDir = bed.folder();
+	const refused = await runGimpsNode(["join", await invite(`--peers=${port}`), "--port", String(port)], { dataDir });
+	expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(String(port)) });
+	expect(readdirSync(dataDir).filter((name) => name.startsWith("invitation"))).toEqual([]);
 });
 
 test("invite says which club an invitation is for, and a club keeps its way of meeting", async () => {

@@ -17,6 +17,7 @@ import { makeFolder } from "../../storage/data-folder.ts";
 import { defineCommand, withFile } from "../command.ts";
 import { nodeService, run } from "../run.ts";
 import { runOrInstall, withServiceOption } from "../service/service.ts";
+import type { OnState } from "../service/types.ts";
 import { COPY_FILE, formatInvitation, type Invitation, KEY_FILE, readInvitationFile } from "./invitation.ts";
 import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
@@ -47,12 +48,19 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		const isJob = config.job !== null;
 		// Each job gets its own folder, because different hosts must not share the database of imported lists.
 		const folder = isJob ? join(config["data-dir"], `node-${config.job}`) : config["data-dir"];
-		await importInvitation(invitation, folder, isJob ? folder : listsFolder(config));
+		const store = await importInvitation(invitation, folder, isJob ? folder : listsFolder(config));
+		// A service reads the stored copy. Otherwise it is stored once the node runs, so that a refused start neither ties
+		// the folder to this club nor replaces the invitation of a running node.
+		if (argv["service"] === true) store();
 		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
 		await runOrInstall(service, argv, async (onState) => {
+			const storeAndReport: OnState = (state) => {
+				if (state === "running") store();
+				onState(state);
+			};
 			const runOn = async (port: number): Promise<void> => {
 				const located = await withOwnAddress({ ...config, port });
-				await run(located, onState, (key) => memberId(key, located));
+				await run(located, storeAndReport, (key) => memberId(key, located));
 			};
 			if (!isJob) adoptFolderOfRandomId(config);
 			await (isJob && !config.given.has("port") ? withFreePort("0.0.0.0", runOn) : runOn(config.port));
@@ -82,9 +90,10 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 }
 
 /**
- * Stores the invitation in the data folder unless it is already there. The copy is written last, to mark completion.
+ * Imports the invitation's facts unless the data folder has its copy. Returns a function that stores the key and the
+ * copy. The copy is written last, to mark completion.
  */
-async function importInvitation(invitation: Invitation, dataDir: string, listsDir: string): Promise<void> {
+async function importInvitation(invitation: Invitation, dataDir: string, listsDir: string): Promise<() => void> {
 	const read = (name: string): string | undefined => attempt(() => readTextSync(resolve(dataDir, name)), undefined);
 	const write = (name: string, text: string): void =>
 		writeAtomicallySync(resolve(dataDir, name), text, { mode: 0o600 });
@@ -97,12 +106,14 @@ async function importInvitation(invitation: Invitation, dataDir: string, listsDi
 			`${dataDir} belongs to a club with a different key: use another --data-dir, or delete ${resolve(dataDir, KEY_FILE)} to move its results and tests to the new club`,
 		);
 	}
-	if (earlierKey !== undefined && read(COPY_FILE) === copy) return;
+	if (earlierKey !== undefined && read(COPY_FILE) === copy) return () => {};
 	makeFolder(dataDir);
 	if (invitation.facts.length > 0) {
 		const store = new KnownStore(listsDir);
 		await store.add("invitation", Math.floor(Date.now() / 1_000), invitation.facts).finally(() => store.close());
 	}
-	write(KEY_FILE, invitation.key);
-	write(COPY_FILE, copy);
+	return () => {
+		write(KEY_FILE, invitation.key);
+		write(COPY_FILE, copy);
+	};
 }
