@@ -51,7 +51,7 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		const store = await importInvitation(invitation, folder, isJob ? folder : listsFolder(config));
 		// A service reads the stored copy. Otherwise it is stored once the node runs, so that a refused start neither ties
 		// the folder to this club nor replaces the invitation of a running node.
-		if (argv["service"] === true) store();
+		if (argv.service) store();
 		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
 		await runOrInstall(service, argv, async (onState) => {
 			const storeAndReport: OnState = (state) => {
