@@ -89,6 +89,10 @@ it.each([
 		overview({ club: { ends: NOW + TEST.to_go, is_first_guess: true } }, { left: 1 }),
 	],
 	["not measured yet", overview({ club: { members: [{ machines: [{ activity: "working" }] }] } }, { left: 1 })],
+	[
+		"unknown: no member takes new work",
+		overview({ club: { members: [{ machines: [{ activity: "leaving" }] }] } }, { left: 1 }),
+	],
 	["unknown: nobody is working on it", overview({ club: {} }, { left: 1 })],
 	["unknown", overview({ club: { ends: NOW } }, { left: 1 }, null)],
 	[undefined, overview({ club: {} })],

@@ -87,9 +87,15 @@ function describeRange({ from, to }: NonNullable<ClubMember["other_range"]>): st
 function describeEnd({ club, search }: ShownState, now: number | null): string {
 	if (search.left === 0) return "the range is done";
 	if (now === null || club == null) return "unknown";
-	const isWorking = ({ machines, other_range: range }: ClubMember): boolean =>
-		range === null && machines.some(({ activity }) => activity === "working");
-	if (club.ends === null) return club.members.some(isWorking) ? "not measured yet" : "unknown: nobody is working on it";
+	const hasMemberThatIs = (wanted: string): boolean =>
+		club.members.some(
+			({ machines, other_range: range }) => range === null && machines.some(({ activity }) => activity === wanted),
+		);
+	if (club.ends === null) {
+		if (hasMemberThatIs("working")) return "not measured yet";
+		// A leaving member still finishes its tests.
+		return hasMemberThatIs("leaving") ? "unknown: no member takes new work" : "unknown: nobody is working on it";
+	}
 	const end = formatEstimate(club.ends, now) ?? "unknown";
 	return club.is_first_guess ? `${end} (rough estimate)` : end;
 }
