@@ -120,7 +120,10 @@ function advice(all: readonly Folder[]): string[] {
 function remedy(folders: readonly Folder[]): string {
 	const indexes = folders.flatMap(({ job }) => job?.index ?? []);
 	const others = folders.filter(({ job }) => job?.index == null).map(({ name }) => name);
-	const steps: string[] = [];
+	// A pause outlasts a restart.
+	const steps = folders
+		.filter(({ kind, folder }) => kind === "node" && hasMarker(folder, "paused"))
+		.map(({ number }) => `run gimps-node resume --node ${number}`);
 	if (indexes.length > 0) steps.push(`rerun your sbatch command with --array=${indexes.join(",")}`);
 	if (others.length > 0) steps.push(`rerun the command that started ${others.join(", ")}`);
 	return steps.join(", and ");

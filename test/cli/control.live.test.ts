@@ -87,6 +87,18 @@ it("resume and leave --undo reach a stopped node, and leave a sleeping one", LIM
 	await second.stopped;
 });
 
+it("the advice of status continues the saved test of a paused and stopped node", LIMIT, async () => {
+	const dir = bed.folder();
+	const range = { from: 216_091, to: 216_091, throttle: 25 };
+	const first = await start(dir, range);
+	await expect.poll(() => command(dir, "status"), LIMIT).toMatch(/M216091 +LL [1-9]/);
+	await command(dir, "pause");
+	await first.stop();
+	expect(await command(dir, "status")).toContain("run gimps-node resume --node 1, and rerun the command");
+	expect(await command(dir, "resume --node 1")).toMatch(/^0 /);
+	expect((await start(dir, range)).status().hunt).toMatchObject({ paused: null });
+});
+
 it("a node that stops releases its lease, but not its reservation", LIMIT, async () => {
 	const hub = await start(bed.folder(), { ...HUNT, id: 2, workers: 0 });
 	const ada = await start(bed.folder(), { ...HUNT, peers: [hub.addresses.port] });
