@@ -159,9 +159,11 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 	};
 	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
-	if (isHttpInherited && runningNodes.length > 0 && haveChannels) return askLocally(selection);
 	if (config.given.has("http") && (number === null || runningNodes.length === 0)) {
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
+		if (isHttpInherited && runningNodes.length > 0 && haveChannels) {
+			return report.catch(ifNoAnswer(() => askLocally(selection)));
+		}
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
 	const dashboards = haveChannels ? [] : findDashboards(selection);

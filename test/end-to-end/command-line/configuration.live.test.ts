@@ -162,17 +162,17 @@ test("--cores chooses the workers of a node, and logs its choice", async () => {
 	await node.end("SIGTERM");
 });
 
-test("status prefers the node in its data folder to an HTTP port in the environment", async () => {
+test("status asks the HTTP port in the environment, and the node in its data folder if that fails", async () => {
 	const dataDir = bed.folder();
 	const other = await bed.node(["--name", "other"]);
 	await (await bed.node(["--name", "mine", "--data-dir", dataDir])).logged("node started");
-	const { port } = new URL(other.url);
-	const shown = async (env: Record<string, string>, ...args: string[]): Promise<unknown> => {
-		const status = bed.run(["status", "--json", ...args], { env: { GIMPS_NODE_HTTP: port, ...env }, tied: false });
+	const env = { GIMPS_NODE_HTTP: new URL(other.url).port, GIMPS_NODE_DATA_DIR: dataDir };
+	const shown = async (): Promise<unknown> => {
+		const status = bed.run(["status", "--json"], { env, tied: false });
 		await status.ended;
 		return JSON.parse(status.stdout).name;
 	};
-	expect(await shown({ GIMPS_NODE_DATA_DIR: dataDir })).toBe("mine");
-	expect(await shown({ GIMPS_NODE_DATA_DIR: dataDir }, "--http", port)).toBe("other");
-	expect(await shown({ GIMPS_NODE_DATA_DIR: bed.folder() })).toBe("other");
+	expect(await shown()).toBe("other");
+	await other.end("SIGTERM");
+	expect(await shown()).toBe("mine");
 });
