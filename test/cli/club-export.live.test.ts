@@ -89,7 +89,14 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 	};
 	const [fetched, repeated, salvaged] = [bed.folder(), bed.folder(), bed.folder()];
 	deleteProofs();
-	await exportTo(fetched, danDir, "--all", "--user=club");
+	// A paused node verifies no download, so the export waits for it.
+	await runGimpsNode(["pause"], { dataDir: danDir });
+	const exporting = bed.run(["results", "--export", fetched, "--all", "--user=club", "--data-dir", danDir], {
+		tied: false,
+	});
+	await expect.poll(() => exporting.stderr).toContain("paused");
+	await runGimpsNode(["resume"], { dataDir: danDir });
+	expect((await exporting.ended).code, exporting.stderr).toBe(0);
 	expectComplete(fetched);
 
 	await Promise.all([dan.end("SIGTERM"), anna.end("SIGTERM")]);

@@ -140,12 +140,10 @@ export class OwnerControl {
 				return this.#onceStored(this.#mentionSleep(await this.#takeOver(request.target)));
 			case "download-proof":
 				if (this.#isAsleep) return refuse(ASLEEP);
-				if (this.pauseReason !== null && this.#config.workers > 0) {
-					return refuse(`the node verifies no proofs while it is paused (${this.pauseReason})`);
-				}
 				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
 				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
-				return say();
+				if (this.pauseReason === null || this.#config.workers === 0) return say();
+				return say(`waiting for the node, which verifies no proofs while it is paused (${this.pauseReason})`);
 			case "is-fetching":
 				return this.#node.core.isFetchingProof(request.exponent)
 					? say()
