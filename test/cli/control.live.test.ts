@@ -61,7 +61,7 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	expect(await command(dir, "leave --undo")).toBe("0 the node is no longer leaving\n");
 	expect(third.status().hunt?.is_leaving).toBe(false);
 	await command(dir, `drop ${EXPONENT}`);
-	expect(await command(dir, "leave")).toContain("has none to finish");
+	expect(await command(dir, "leave")).toContain("has none to finish, and exits\nit has no results to pass on\n");
 	await third.stopped;
 	expect(await command(dir, "pause")).toMatch(/^1 .*no node is running/);
 });

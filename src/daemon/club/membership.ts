@@ -107,10 +107,11 @@ export class Membership {
 			this.#node.core.status().links.length === 0
 				? `no peer is connected: ${this.#soleCopies.remedy}`
 				: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
-		const own =
-			undelivered === null
-				? ["its peers have all results that it has computed so far"]
-				: [`warning: no peer is known to have ${undelivered.what}`, outlook];
+		const allClear =
+			this.#node.peerMemory.deliveredSeq > 0
+				? "its peers have all results that it has computed so far"
+				: "it has no results to pass on";
+		const own = undelivered === null ? [allClear] : [`warning: no peer is known to have ${undelivered.what}`, outlook];
 		const kept = await this.#soleCopies.findOfClub(this.#club.invitedMachines());
 		if (kept === null) return own;
 		const warning = `warning: other members have left, so this node may have the last copy of ${kept.what}`;
