@@ -41,9 +41,20 @@ export async function deliver(
 	return Promise.all(
 		recipients.map(async (occupant) => {
 			const needsName = recipients.length > 1 || !isRunning(occupant);
-			return labelled(await deliverTo(occupant, request, change), needsName ? occupant.name : undefined);
+			const answer = await deliverTo(occupant, request, change);
+			return labelled(withHostNote(answer, occupant), needsName ? occupant.name : undefined);
 		}),
 	);
+}
+
+/**
+ * Says that a command has reached another machine. That is how a login host controls a node, but with a shared home
+ * folder the user may have meant this machine. A Slurm job is expected to run elsewhere.
+ */
+function withHostNote(answer: Answer, { state, host, job, kind }: Occupant): Answer {
+	if (state !== "elsewhere" || kind !== "node" || job !== undefined || answer.isRefused === true) return answer;
+	const note = `note: this node runs on ${host}, not on this machine; both use the same data folder`;
+	return { ...answer, lines: [...answer.lines, note] };
 }
 
 /** The selected Slurm jobs that have not started yet. Warns about each job array that cannot be reached. */

@@ -136,6 +136,9 @@ test("machines with a shared home keep their own folders, in whatever order they
 	const refused = run("lab3", `${COMMAND} --data-dir gimps-data`, "home");
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("its own --data-dir");
+	const resume = run("lab3", "resume", "home");
+	expect((await resume.ended).code).toBe(0);
+	expect(resume.stderr).toMatch(/this node runs on lab[12], not on this machine/);
 	for (const node of nodes) await node.end("SIGTERM");
 	await start("lab3", COMMAND, "home");
 	for (const index of [1, 0]) {
