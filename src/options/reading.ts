@@ -208,11 +208,27 @@ const JSON_MISTAKES = [
 	[/[a-z][\w-]*\s*:/i, "has a name without quotes: put it in double quotes"],
 ] as const;
 
+/** Mistakes that the parser recognises by the punctuation that it expects before the next value. */
+const MISSING_PUNCTUATION = [
+	[/^Expected ','/, "comma"],
+	[/^Expected ':'/, "colon"],
+] as const;
+
 function explainJson(path: string, text: string, { message }: SyntaxError): string {
 	const withoutStrings = text.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, '""');
 	for (const [pattern, problem] of JSON_MISTAKES) {
 		const at = withoutStrings.search(pattern);
 		if (at !== -1) return `line ${withoutStrings.slice(0, at).split("\n").length} of ${path} ${problem}`;
+	}
+	const position = Number(/ at position (\d+)/.exec(message)?.[1] ?? text.length);
+	const before = text.slice(0, position).trimEnd().split("\n");
+	const [line, column] = [`line ${before.length} of ${path}`, (before.at(-1) ?? "").length];
+	const missing = MISSING_PUNCTUATION.find(([pattern]) => pattern.test(message))?.[1];
+	if (missing !== undefined && /^["\d]/.test(text.slice(position))) {
+		return `${line} lacks a ${missing} at column ${column + 1}: insert one`;
+	}
+	if (message.startsWith("Bad escaped character")) {
+		return `${line} has a single backslash at column ${column}: double it`;
 	}
 	return `${path} is not valid JSON (${message}): write one object, such as {"port": 5001}`;
 }

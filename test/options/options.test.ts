@@ -314,6 +314,10 @@ test.each([
 	['{"name": "a//b,]",\n"port": 5001,\n}', /line 2 .* has a comma after the last item/],
 	["{'port': 5001}", /line 1 .* use plain double quotes/],
 	["{port: 5001}", /line 1 .* a name without quotes/],
+	['{\n  "name": "a"\n  "port": 5001\n}', /line 2 .* lacks a comma at column 14: insert one/],
+	['{"peers": [5002 5003]}', /line 1 .* lacks a comma at column 16: insert one/],
+	['{\n"port" 5001}', /line 2 .* lacks a colon at column 7: insert one/],
+	['{"data-dir": "C:\\gimps"}', /line 1 .* has a single backslash at column 17: double it/],
 	['{"port": 5001', /not valid JSON .* such as/],
 ])("explains the mistake in the config file %j", (text, message) => {
 	expect(() => readConfig(NODE_OPTIONS, { config: configFile(text) }, {})).toThrow(message);
