@@ -230,8 +230,16 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 	const words = args.flatMap((arg) => (arg.startsWith("--") ? arg.split(/=(.*)/s, 2) : arg));
 	for (const [index, option] of words.entries()) {
 		if (!takesValue(option)) continue;
-		const end = words.findIndex((word, at) => at > index + 1 && !leftOver.includes(word));
-		const parts = words.slice(index + 1, end === -1 ? undefined : end);
+		const rest = words.slice(index + 2);
+		// A command's own argument, such as the file of `join`, may have consumed a part and left its real value over.
+		const continues = (word: string, at: number): boolean =>
+			word.startsWith(",") ||
+			(words[index + 1 + at]!.endsWith(",") && !word.startsWith("-")) ||
+			(option === "--hours" && /^[\d:]+-[\d:]+(,|$)/.test(word));
+		const isUnused = (word: string): boolean => leftOver.includes(word);
+		const continuation = takeWhile(rest, continues);
+		const extra = continuation.every(isUnused) ? takeWhile(rest, isUnused) : continuation;
+		const parts = [words[index + 1] ?? "", ...extra];
 		const isList = option.endsWith("peers") || parts.some((part) => /^,|,$/.test(part));
 		if (parts.length < 2) continue;
 		if (option === "--hours") return `--hours: a schedule with spaces needs quotes: write --hours "${parts.join(" ")}"`;
@@ -240,6 +248,11 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 		return `${option}: unexpected space in the list "${parts.join(" ")}": write ${option} ${list.join(",")}`;
 	}
 	return undefined;
+}
+
+function takeWhile(words: readonly string[], isTaken: (word: string, index: number) => boolean): readonly string[] {
+	const end = words.findIndex((word, index) => !isTaken(word, index));
+	return end === -1 ? words : words.slice(0, end);
 }
 
 function didYouMean(name: string | undefined): string {

@@ -63,6 +63,8 @@ describe.concurrent("wrong usage", () => {
 		["nonsense", /unknown command nonsense; see gimps-node --help/],
 		["--peers 5002, 5003", /unexpected space in the list "5002, 5003": write --peers 5002,5003/],
 		["run --peers=5002 5003 --workers 0", /unexpected space in the list "5002 5003": write --peers 5002,5003/],
+		["join --peers 5002, 5003 club.txt", /write --peers 5002,5003;/],
+		["join --hours mon-fri 18-8 club.txt", /needs quotes: write --hours "mon-fri 18-8";/],
 		["statsu --json", /unknown command statsu \(did you mean status\?\)/],
 		["cluster --nods 3", /--nods \(did you mean --nodes\?\); see gimps-node cluster --help/],
 		["judge --level 1 python3 node.py {port}", /judge: put the command that starts your node after --/],
