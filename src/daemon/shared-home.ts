@@ -1,6 +1,6 @@
 // Chooses a node's data folder, so that machines with a shared home folder can all run the same --lan command. The
 // first one keeps the node's folder in gimps-data, and the others use their host folders (control/host-folder.ts).
-// A start that is refused because of a port creates no key and no folder, and records no owner.
+// A start that is refused because of a port creates no host folder, and records no owner.
 import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import {
@@ -33,9 +33,10 @@ export async function startInOwnFolder<T>(config: NodeConfig, start: (config: No
 	const shared = sharedFolderOf(config);
 	const startIn = async (dataDir: string): Promise<T> => {
 		const chosen = { ...config, "data-dir": dataDir };
-		if (!attempt(() => hasIdentity(nodeFolder(chosen)), true)) await checkPorts(chosen);
+		const isInHostFolder = shared !== undefined && dataDir !== shared;
+		if (isInHostFolder && !attempt(() => hasIdentity(nodeFolder(chosen)), true)) await checkPorts(chosen);
 		const started = await start(chosen);
-		if (shared !== undefined && dataDir !== shared) noteMachine(dataDir);
+		if (isInHostFolder) noteMachine(dataDir);
 		else if (shared !== undefined && config.lan) noteMachine(nodeFolder(chosen));
 		return started;
 	};
@@ -60,7 +61,10 @@ export async function startInOwnFolder<T>(config: NodeConfig, start: (config: No
 	}
 }
 
-/** Tries the ports of a new node in advance. The node itself needs its key and database before it can listen. */
+/**
+ * Tries the ports of a new node in advance, because the node creates its folder before it listens. Only nodes in a
+ * host folder do this, since a script that waits for the port would take the trial for the node.
+ */
 function checkPorts(config: NodeConfig): Promise<void> {
 	const { port, http, visitors, lan, given } = config;
 	return checkCanListen([

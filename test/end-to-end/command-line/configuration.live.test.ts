@@ -176,3 +176,9 @@ test("status asks the HTTP port in the environment, and the node in its data fol
 	await other.end("SIGTERM");
 	expect(await shown()).toBe("mine");
 });
+
+test("a new node opens its port only once, because scripts wait for the port before they connect", async () => {
+	const node = await bed.node([], { env: { NODE_DEBUG: "net" } });
+	await node.end("SIGTERM");
+	expect(node.stderr.match(new RegExp(`setupListenHandle \\S+ ${node.port} `, "g"))).toHaveLength(1);
+});
