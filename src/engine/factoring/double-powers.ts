@@ -7,7 +7,7 @@
 //
 // That code reduces a number y to y - n q, where n is the quotient y / q, rounded. A q or n that is too long for one
 // double is split into two: an upper part, a multiple of a power of 2, and the rest. The power is W, except for the
-// first quotient, start / q, which can be longer and is split at V. With q of 70 bits, W = 2^20. The start may then be
+// first quotient, start / q, which can be longer and is split at V. With q of 70 bits, W = 2^19. The start may then be
 // 2^157, which gives a quotient of 88 bits and V = 2^38.
 //
 // The upper part of n is (n + roundBelowW) - roundToW. Both constants are near ROUNDING * W, where successive doubles
@@ -20,12 +20,12 @@ import { ParameterRecord } from "./parameter-record.ts";
 type DoubleParameters = ParameterRecord<keyof typeof DOUBLE_PARAMETERS>;
 
 /** When a long number is split into two doubles, the upper one gets this many bits. */
-const UPPER_BITS = 50;
+const UPPER_BITS = { candidate: 51, firstQuotient: 50 } as const;
 /**
  * The SIMD code deliberately underestimates each quotient, to keep the remainder positive. It subtracts this many times
  * the unit to which the quotient's upper part is rounded (W or V in the file header).
  */
-const QUOTIENT_BIAS = 5;
+const QUOTIENT_BIAS = 3;
 /** By how many bits the start value may exceed the smallest candidate, keyed by the number of doubles per candidate. */
 const START_EXTRA_BITS = { 1: 47, 2: 87 } as const;
 
@@ -39,13 +39,13 @@ export function createDoubleTester(test: TestFunction, doublesPerNumber: 1 | 2, 
 			p = exponent;
 		},
 		setCandidates(candidates) {
-			const log2W = Math.max(0, bitLength(candidates.last) - UPPER_BITS);
+			const log2W = Math.max(0, bitLength(candidates.last) - UPPER_BITS.candidate);
 			writeCandidates(parameters, candidates, log2W);
 
 			const firstBits = bitLength(candidates.first);
 			const log2Start = writeStart(parameters, p, firstBits + START_EXTRA_BITS[doublesPerNumber]);
 			const quotientBits = log2Start - (firstBits - 1);
-			const log2V = Math.max(log2W, quotientBits - UPPER_BITS);
+			const log2V = Math.max(log2W, quotientBits - UPPER_BITS.firstQuotient);
 			parameters.setDouble("roundToV", ROUNDING * 2 ** log2V);
 			parameters.setDouble("roundBelowV", (ROUNDING - QUOTIENT_BIAS) * 2 ** log2V);
 		},

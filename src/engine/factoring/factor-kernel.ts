@@ -167,11 +167,12 @@ interface KnownFactor {
 	readonly exponent: number;
 }
 
-/** Factors of 2^n - 1 for n = 101, 71, 79 and 109. They also divide 2^m - 1 for every multiple m of n. */
+/** Factors of 2^n - 1 for n = 101, 71, 79, 83 and 109. They also divide 2^m - 1 for every multiple m of n. */
 const KNOWN_FACTORS: readonly KnownFactor[] = [
 	{ factor: 7_432_339_208_719n, exponent: 101 * 21_000_011 },
 	{ factor: 48_544_121n * 212_885_833n, exponent: 71 * 30_000_001 },
 	{ factor: 202_029_703n * 1_113_491_139_767n, exponent: 79 * 27_000_007 },
+	{ factor: 57_912_614_113_275_649_087_721n, exponent: 83 * 25_000_009 },
 	{ factor: 870_035_986_098_720_987_332_873n, exponent: 109 * 19_000_013 },
 ];
 

@@ -10,7 +10,13 @@ import { createDekkerTester, createIntegerTester } from "./montgomery-powers.ts"
 
 export interface TestProperties {
 	/** The name under which the kernel exports the function. */
-	readonly name: "testOneWord" | "testTwoWords" | "testOneDouble" | "testTwoDoubles" | "testLongDoubles";
+	readonly name:
+		| "testOneWord"
+		| "testTwoWords"
+		| "testOneDouble"
+		| "testTwoDoubles"
+		| "testMediumDoubles"
+		| "testLongDoubles";
 	/** How many integers or doubles hold one candidate factor. */
 	readonly words: 1 | 2;
 	/** The test accepts only q < 2^bits. */
@@ -59,8 +65,9 @@ function withFusedMultiplyAdd(squaringNs: number): KernelTests {
 		createTester: createDoubleTester,
 		tests: [
 			{ name: "testOneDouble", words: 1, bits: 49, squaringNs: 0.28 * squaringNs },
-			{ name: "testTwoDoubles", words: 2, bits: 75, minBits: 48, squaringNs },
-			{ name: "testLongDoubles", words: 2, bits: MAX_FACTOR_BITS, minBits: 74, squaringNs: 1.12 * squaringNs },
+			{ name: "testTwoDoubles", words: 2, bits: 76, minBits: 48, squaringNs },
+			{ name: "testMediumDoubles", words: 2, bits: 77, minBits: 75, squaringNs: 1.04 * squaringNs },
+			{ name: "testLongDoubles", words: 2, bits: MAX_FACTOR_BITS, minBits: 76, squaringNs: 1.2 * squaringNs },
 		],
 	};
 }

@@ -113,11 +113,12 @@ export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: numb
 	if (test === undefined) return Number.POSITIVE_INFINITY;
 	const find = kernel.createFinder({ exponent, modulus, length: MAX_SEGMENT_LENGTH }, test);
 	const last = Math.floor(kForBits(bits, exponent) / modulus);
-	const times = Array.from({ length: MEASURED_RUNS }, (_, run) => {
+	// Start at MAX_SEGMENT_LENGTH or later, so that the largest candidate is less than twice the smallest. The fastest
+	// divisibility tests require that.
+	const first = Math.max(MAX_SEGMENT_LENGTH, last - MAX_SEGMENT_LENGTH);
+	const times = classes.slice(0, MEASURED_RUNS).map((kClass) => {
 		const started = now();
-		// Start at MAX_SEGMENT_LENGTH or later, so that the largest candidate is less than twice the smallest. The fastest
-		// divisibility tests require that.
-		find(classes[0]!, Math.max(MAX_SEGMENT_LENGTH, last - (run + 1) * MAX_SEGMENT_LENGTH));
+		find(kClass, first);
 		return now() - started;
 	});
 	return (Math.min(...times) * 1e6 * classes.length) / (MAX_SEGMENT_LENGTH * modulus);

@@ -47,7 +47,7 @@ export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 4
 
 /**
  * The parameter offsets for Barrett reduction (generator/barrett-steps.ts). All are doubles, except `steps` and
- * `exponent`. It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
+ * `exponent`. It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^19.
  */
 export const DOUBLE_PARAMETERS = {
 	/** The kernel's output vector. One of its elements is 0 if a candidate is a factor. */
@@ -63,7 +63,7 @@ export const DOUBLE_PARAMETERS = {
 	/** ROUNDING * W. Adding and subtracting it rounds a quotient to a multiple of W. */
 	roundToW: 112,
 	/**
-	 * roundToW - 5 W. Adding this instead of roundToW underestimates the quotient, which keeps the remainder positive.
+	 * roundToW - 3 W. Adding this instead of roundToW underestimates the quotient, which keeps the remainder positive.
 	 */
 	roundBelowW: 120,
 	/**

@@ -17,35 +17,42 @@
  */
 const MAX_SEGMENT_LENGTH: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
-/** How many of the smallest primes are sieved by ANDing the bit array with a precomputed pattern. */
-const PATTERN_COUNT: i32 = 25;
+/** How many of the smallest primes are sieved with precomputed bit patterns, and how many of them in one pass. */
+const PATTERN_COUNT: i32 = 36;
+const PATTERNS_PER_PASS: i32 = 6;
 /**
- * The small primes' bit patterns are applied this many bytes at a time. A pattern repeats after fewer than 128 bytes,
- * so PATTERN_BYTES suffices for a chunk that starts anywhere in its period.
+ * The patterns are applied this many bytes at a time. A pattern repeats after fewer than 256 bytes, so PATTERN_BYTES
+ * suffices for a chunk that starts anywhere in its period.
  */
-const CHUNK_BYTES: u32 = 1024;
-const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
+const CHUNK_BYTES: u32 = 2048;
+const PATTERN_BYTES: i32 = 256 + CHUNK_BYTES;
 /** Primes below this limit, except the PATTERN_COUNT smallest, have their many multiples cleared eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
 /** Where the sieve's arrays begin. The divisibility tests in the same module keep their constants at address 1024. */
 const FIRST_FREE_ADDRESS: usize = 2048;
-/** The address of the array of odd primes, as u32. */
-const PRIMES: usize = FIRST_FREE_ADDRESS;
+/** The size of an array with 32 bits for each prime. Loops over four primes at a time may use three more entries. */
+const ARRAY_BYTES: usize = 4 * MAX_PRIMES + 64;
+/** All odd primes. The arrays after it have an entry for each prime r that is in use for the current exponent. */
+const ODD_PRIMES: usize = FIRST_FREE_ADDRESS;
+/** r as an integer, and 1 / r as a float. */
+const PRIMES: usize = ODD_PRIMES + ARRAY_BYTES;
+const RECIPROCALS: usize = PRIMES + ARRAY_BYTES;
 /**
- * The addresses of four arrays of doubles, which hold r, 1 / r, `root` and `slope` for each sieving prime r. Modulo r,
- * root = -1 / (2 p modulus) and slope = 1 / modulus, so r divides the candidates with the index
- * j = root - slope * residue.
+ * Modulo r, root = -1 / (2 p modulus) and slope = -1 / modulus, so r divides the candidates with the index
+ * j = root + slope * residue.
  */
-const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
-const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
-const ROOTS: usize = RECIPROCALS + 8 * MAX_PRIMES;
-const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
-/**
- * An array with two u32 per sieving prime: the prime itself (primeAt()) and the first flag that it clears (startAt()).
- */
-const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
-const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
+const ROOTS: usize = RECIPROCALS + ARRAY_BYTES;
+const SLOPES: usize = ROOTS + ARRAY_BYTES;
+/** (root - segmentFirst) mod r, which is the same for all classes of a segment. */
+const SEGMENT_ROOTS: usize = SLOPES + ARRAY_BYTES;
+/** The first flag that r clears in the current call of sieve(). */
+const STARTS: usize = SEGMENT_ROOTS + ARRAY_BYTES;
+/** For each pattern, the index in it that lines up with the next chunk. */
+const PATTERN_OFFSETS: usize = STARTS + ARRAY_BYTES;
+/** Eight bytes, of which the i-th has every bit but the i-th. Loading a mask is faster than a shift by a variable. */
+const MASKS: usize = PATTERN_OFFSETS + 4 * PATTERN_COUNT;
+const PATTERN_TABLES: usize = MASKS + 16;
 /** The sieve's bit array, one flag per candidate. It is padded on both sides, because the clearing loops overrun it. */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
 const BYTES_AFTER_FLAGS: i32 = 32768;
@@ -59,20 +66,25 @@ const PADDING_COUNT: i32 = 64;
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
 
 const ALL_FLAGS_SET: u8 = 255;
-const ALL_BUT_LOWEST_BIT: u32 = 0xfffffffe;
+/** Adding this float to a much smaller one rounds that to an integer, which is then in the low bits of the sum. */
+const FLOAT_ROUNDING: f32 = 12582912;
+const NO_SEGMENT: u64 = u64.MAX_VALUE;
 
 let primeCount: i32 = 0;
 /** The number of primes that are in use for the current exponent. */
 let usedCount: i32 = 0;
+/** The first j of the segment for which SEGMENT_ROOTS is valid. */
+let segmentFirst: u64 = NO_SEGMENT;
 
-/** Finds the first MAX_PRIMES odd primes. Must be called once before anything else. */
+/** Finds the first MAX_PRIMES odd primes, and fills MASKS. Must be called once before anything else. */
 export function makePrimes(): void {
+	for (let i = 0; i < 8; i++) store<u8>(MASKS + i, ~((<u8>1) << (<u8>i)));
 	// LIST is borrowed as a sieve with one byte per number (1 = composite). All primes needed are below 2^18, so sieving
 	// up to 2^9 is enough.
 	const end: u32 = 1 << 18;
 	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
 		if (load<u8>(LIST + n) != 0) continue;
-		store<u32>(PRIMES + 4 * primeCount, n);
+		store<u32>(ODD_PRIMES + 4 * primeCount, n);
 		primeCount++;
 		if (n >= 1 << 9) continue;
 		for (let multiple = n * n; multiple < end; multiple += 2 * n) store<u8>(LIST + multiple, 1);
@@ -85,19 +97,20 @@ export function makePrimes(): void {
  */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;
+	segmentFirst = NO_SEGMENT;
 	memory.fill(PATTERN_TABLES, ALL_FLAGS_SET, PATTERN_COUNT * PATTERN_BYTES);
 	for (let i = 0; i < count; i++) {
-		const r = load<u32>(PRIMES + 4 * i);
+		const r = load<u32>(ODD_PRIMES + 4 * i);
 		if (<u64>r >= 2 * <u64>p + 1) break;
 		if (modulus % r == 0 || p % r == 0) continue;
 		const twoP = (2 * <u64>p) % r;
 		const inverse = inverseMod((twoP * modulus) % r, r);
-		const offset = 8 * usedCount;
-		store<f64>(DIVISORS + offset, r);
-		store<f64>(RECIPROCALS + offset, 1.0 / <f64>r);
-		store<f64>(ROOTS + offset, <f64>(r - inverse));
-		store<f64>(SLOPES + offset, <f64>((twoP * inverse) % r));
-		store<u32>(STARTS + offset, r);
+		// The entry is written four times, so that a last, incomplete group of four primes repeats this one.
+		const offset = 4 * usedCount;
+		v128.store(PRIMES + offset, i32x4.splat(r));
+		v128.store(RECIPROCALS + offset, f32x4.splat(<f32>1 / <f32>r));
+		v128.store(ROOTS + offset, i32x4.splat(<u32>(r - inverse)));
+		v128.store(SLOPES + offset, i32x4.splat(<u32>(r - ((twoP * inverse) % r))));
 		if (usedCount < PATTERN_COUNT) {
 			const pattern = PATTERN_TABLES + usedCount * PATTERN_BYTES;
 			for (let j: u32 = 0; j < 8 * PATTERN_BYTES; j += r) clearBit(pattern + (j >> 3), j);
@@ -107,83 +120,118 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
 }
 
 /**
- * Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH. Returns the number of remaining candidates.
+ * Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH and residue < 2^13. Returns the number of
+ * remaining candidates.
  */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
-	findStarts(residue, <f64>first);
+	if (first != segmentFirst) setSegment(first);
+	findStarts(residue);
 	// Sieve with the small primes by bit patterns, the medium ones eight bits at a time, and the large ones bit by bit.
 	applyPatterns(length);
-	let i = min(PATTERN_COUNT, usedCount);
+	let i = PATTERN_COUNT;
 	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
-	// Large primes clear floor(length / r) + 1 bits each. The last may be past the end, but a loop of predictable length
-	// is faster than an exact one.
-	let multiples: u32 = i < usedCount ? length / primeAt(i) : 0;
-	for (; i < usedCount; i++) {
-		const r = primeAt(i);
-		while (multiples * r > <u32>length) multiples--;
-		let j = startAt(i);
-		for (let n: u32 = 0; n <= multiples; n++) {
-			// Clears flag j, which is bit j mod 32 of word j / 32.
-			const word = FLAGS + ((j >> 5) << 2);
-			store<u32>(word, load<u32>(word) & rotl<u32>(ALL_BUT_LOWEST_BIT, j));
-			j += r;
-		}
-	}
+	clearLargePrimes(i, length);
 	return listCandidates(length);
 }
 
 function primeAt(i: i32): u32 {
-	return load<u32>(STARTS + 8 * i);
+	return load<u32>(4 * i, PRIMES);
 }
 
-/** Returns the index of the first flag that the i-th prime clears in the current call of sieve(). */
 function startAt(i: i32): u32 {
-	return load<u32>(STARTS + 8 * i, 4);
+	return load<u32>(4 * i, STARTS);
 }
 
-/**
- * Computes, for each prime, the index of the first candidate that it divides, two primes at a time. At worst, a
- * rounding error lets an extra candidate through the sieve.
- */
-function findStarts(residue: u32, first: f64): void {
-	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
-		const r = v128.load(DIVISORS + at);
-		const root = f64x2.sub(v128.load(ROOTS + at), f64x2.mul(f64x2.splat(residue), v128.load(SLOPES + at)));
-		const j = f64x2.sub(root, f64x2.splat(first));
-		// j mod r is j - floor(j / r) r, plus r if that is negative.
-		const rest = f64x2.sub(j, f64x2.mul(f64x2.floor(f64x2.mul(j, v128.load(RECIPROCALS + at))), r));
-		const start = i32x4.relaxed_trunc_f64x2_s_zero(f64x2.add(rest, v128.and(f64x2.lt(rest, f64x2.splat(0.0)), r)));
-		// Store both primes' start indices. The last two arguments are the vector lane and the byte offset.
-		v128.store32_lane(STARTS + at, start, 0, 4);
-		v128.store32_lane(STARTS + at, start, 1, 12);
+function setSegment(first: u64): void {
+	segmentFirst = first;
+	for (let i = 0; i < usedCount + 3 && usedCount > 0; i++) {
+		const r = primeAt(i);
+		store<u32>(SEGMENT_ROOTS + 4 * i, load<u32>(ROOTS + 4 * i) + r - <u32>(first % r));
 	}
 }
 
-/** Initializes the sieve's bit array, and clears the candidates that one of the smallest primes divides. */
+/** Computes, for four primes at a time, the index of the first candidate that each divides. */
+function findStarts(residue: u32): void {
+	const residues = i32x4.splat(residue);
+	const rounding = f32x4.splat(FLOAT_ROUNDING);
+	const end: usize = 4 * (usedCount + 3);
+	for (let at: usize = 0; at < end; at += 16) {
+		const r = v128.load(at, PRIMES);
+		const j = i32x4.add(v128.load(at, SEGMENT_ROOTS), i32x4.mul(residues, v128.load(at, SLOPES)));
+		// j / r is below 2^14, so the float's error is far below 1/2, and -r < rest < r.
+		const quotient = f32x4.mul(f32x4.convert_i32x4_s(j), v128.load(at, RECIPROCALS));
+		const rest = i32x4.sub(j, i32x4.mul(i32x4.sub(f32x4.add(quotient, rounding), rounding), r));
+		// Read as an unsigned number, a negative rest is larger than rest + r.
+		v128.store(at, i32x4.min_u(rest, i32x4.add(rest, r)), STARTS);
+	}
+}
+
+/**
+ * Initializes the sieve's bit array, and clears the candidates that one of the smallest primes divides. The pattern for
+ * a prime r has a zero in every r-th bit, so it repeats after r bytes. A pattern without a prime has no zero.
+ */
 function applyPatterns(length: i32): void {
-	const bytes: usize = (length + 7) >> 3;
-	memory.fill(FLAGS, ALL_FLAGS_SET, bytes);
 	for (let i = 0; i < min(PATTERN_COUNT, usedCount); i++) {
-		for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
-			const pattern = patternAt(i, done);
-			const flags = FLAGS + done;
-			for (let at: usize = 0; at < CHUNK_BYTES; at += 16) {
-				v128.store(flags + at, v128.and(v128.load(flags + at), v128.load(pattern + at)));
+		// Find a whole-byte offset into the pattern that lines up one of its zeros with the prime's first multiple.
+		let bits = primeAt(i) - startAt(i);
+		while ((bits & 7) != 0) bits += primeAt(i);
+		store<u32>(PATTERN_OFFSETS + 4 * i, bits >> 3);
+	}
+	const bytes: usize = (length + 7) >> 3;
+	for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
+		const flags = FLAGS + done;
+		const end = min<usize>(CHUNK_BYTES, bytes - done);
+		memory.fill(flags, ALL_FLAGS_SET, end);
+		for (let i = 0; i < min(PATTERN_COUNT, usedCount); i += PATTERNS_PER_PASS) {
+			const a = nextPattern(i);
+			const b = nextPattern(i + 1);
+			const c = nextPattern(i + 2);
+			const d = nextPattern(i + 3);
+			const e = nextPattern(i + 4);
+			const f = nextPattern(i + 5);
+			for (let at: usize = 0; at < end; at += 16) {
+				const abc = v128.and(v128.and(v128.load(a + at), v128.load(b + at)), v128.load(c + at));
+				const def = v128.and(v128.and(v128.load(d + at), v128.load(e + at)), v128.load(f + at));
+				v128.store(flags + at, v128.and(v128.and(abc, def), v128.load(flags + at)));
 			}
 		}
 	}
 }
 
+/** Returns the address in the i-th pattern that lines up with the next chunk of the flags, and moves on by one chunk. */
+function nextPattern(i: i32): usize {
+	const pattern = PATTERN_TABLES + i * PATTERN_BYTES;
+	if (i >= usedCount) return pattern;
+	const offset = load<u32>(PATTERN_OFFSETS + 4 * i);
+	store<u32>(PATTERN_OFFSETS + 4 * i, (offset + CHUNK_BYTES) % primeAt(i));
+	return pattern + offset;
+}
+
 /**
- * Returns the address in the i-th prime's bit pattern that lines up with byte `done` of the sieve. The pattern for a
- * prime r has a zero in every r-th bit, so it repeats after r bytes.
+ * Clears the multiples of the primes from the i-th on, two primes at a time. Both clear as many bits as the smaller may
+ * need. Some are past the end, but a loop of predictable length is faster than an exact one.
  */
-function patternAt(i: i32, done: usize): usize {
-	const r = primeAt(i);
-	// Find a whole-byte offset into the pattern that lines up one of its zeros with the prime's first multiple.
-	let bits = r - (startAt(i) % r);
-	while ((bits & 7) != 0) bits += r;
-	return PATTERN_TABLES + i * PATTERN_BYTES + (((bits >> 3) + done) % r);
+function clearLargePrimes(i: i32, length: u32): void {
+	let multiples: u32 = i < usedCount ? length / primeAt(i) : 0;
+	for (; i < usedCount; i += 2) {
+		const r = primeAt(i);
+		const s = primeAt(i + 1);
+		while (multiples * r > length) multiples--;
+		let j = startAt(i);
+		let k = startAt(i + 1);
+		let left = multiples;
+		do {
+			clearFlag(j);
+			clearFlag(k);
+			j += r;
+			k += s;
+		} while (left-- > 0);
+	}
+}
+
+/* @inline */
+function clearFlag(j: u32): void {
+	store<u8>(j >> 3, load<u8>(j >> 3, FLAGS) & load<u8>(j & 7, MASKS), FLAGS);
 }
 
 /**

@@ -70,16 +70,21 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 
 /**
  * The constants R for which (y + R) - R rounds y to an integer, or to a multiple of W (see twoDoublesSteps()). `belowW`
- * is `toW` - 5 W, so (y + belowW) - toW rounds y and also subtracts 5 W.
+ * is `toW` - 3 W, so (y + belowW) - toW rounds y and also subtracts 3 W.
  */
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
 /**
- * Returns the modular arithmetic for candidates q that need two doubles. Each number is the sum of a high part (q1, x1,
- * n1), which is a multiple of a power of 2 called W, and a low part (q0, x0, n0) of at most a few W. Set `isLong` if
- * x0^2 may exceed 53 bits.
+ * How much of a squaring's lowest terms, f x0^2 - n0 q0, fits in a double: all of it, only the square, or neither
+ * product. That depends on the size of q, and these cases take 23, 24 and 28 operations.
  */
-export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boolean }): PowerSteps {
+export type ExactLowTerms = "both" | "square" | "neither";
+
+/**
+ * Returns the modular arithmetic for candidates q that need two doubles. Each number is the sum of a high part (q1, x1,
+ * n1), which is a multiple of a power of 2 called W, and a low part (q0, x0, n0) of at most a few W.
+ */
+export function twoDoublesSteps(e: Emitter, exact: ExactLowTerms): PowerSteps {
 	const rounding: Rounding = {
 		toInteger: e.constant(ROUNDING),
 		toW: parameter(e, "roundToW"),
@@ -87,7 +92,7 @@ export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boole
 	};
 	return {
 		start: (state, j) => startInTwoParts(e, state, rounding, j),
-		square: (state, isDoubled) => squareInTwoParts(e, state, rounding, { isDoubled, isLong }),
+		square: (state, isDoubled) => squareInTwoParts(e, state, rounding, { isDoubled, exact }),
 		minusOne: (state) => e.add(state.load("x1"), e.sub(state.load("x0"), e.constant(1))),
 	};
 }
@@ -100,18 +105,18 @@ export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boole
  * As in long division, n1 is estimated from the first bracket, and n0 from what then remains. In decimal, with W = 100,
  * q = 9700 + 13, x = 4200 + 31 and f = 1:
  *
- *     n1 = 1800 - 5 W = 1300    s     = 4200^2 - 1300 * 9700          = 5030000
- *                               u2    = s + 2 * 4200 * 31 - 1300 * 13 = 5273500
- *     n0 = u2 / 9700 = 544      large = u2 - 544 * 9700               = -3300
- *                               31^2 - 544 * 13                       = -6100 - 11
+ *     n1 = 1800 - 3 W = 1500    s     = 4200^2 - 1500 * 9700          = 3090000
+ *                               u2    = s + 2 * 4200 * 31 - 1500 * 13 = 3330900
+ *     n0 = u2 / 9700 = 343      large = u2 - 343 * 9700               = 3800
+ *                               31^2 - 343 * 13                       = -3500 + 2
  *
- * So the new x is -9400 - 11, which is 4231^2 - 1844 q.
+ * So the new x is 300 + 2, which is 4231^2 - 1843 q.
  */
 function squareInTwoParts(
 	e: Emitter,
 	state: State,
 	rounding: Rounding,
-	{ isDoubled, isLong }: { readonly isDoubled: boolean; readonly isLong: boolean },
+	{ isDoubled, exact }: { readonly isDoubled: boolean; readonly exact: ExactLowTerms },
 ): void {
 	// Compute the high terms, s := f x1^2 - n1 q1. The quotient n1 is deliberately too small, so that s exceeds the two
 	// products that are added next. Only then can their rounding errors be recovered exactly. The proof at the end of
@@ -130,28 +135,43 @@ function squareInTwoParts(
 	const fx0 = isDoubled ? e.add(x0, x0) : x0;
 	const u1 = addWithError(e, s, twiceX1, fx0);
 	const u2 = subWithError(e, u1.rounded, n1, state.load("q0"));
-	const errors = e.add(u1.error, u2.error);
 	const n0 = roundedProduct(e, u2.rounded, state.load("inverse"), rounding.toInteger);
-	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), errors);
+	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), u2.error);
 
-	// Compute the low terms, f x0^2 - n0 q0. Adding them to `toW` rounds them to a multiple of W, which is carried into
-	// x1. The remainder is the new x0.
+	// Add the low terms, f x0^2 - n0 q0, and u1's error. Adding them to `toW` rounds them to a multiple of W, which is
+	// carried into x1. The remainder is the new x0.
 	const q0 = state.load("q0");
-	if (isLong) {
-		const first = addWithError(e, rounding.toW, x0, fx0);
-		const both = subWithError(e, first.rounded, n0, q0);
-		const carry = e.sub(both.rounded, rounding.toW);
-		state.store("x1", e.add(large, carry));
-		state.store("x0", e.add(first.error, both.error));
+	if (exact === "neither") {
+		const lowSquare = addWithError(e, rounding.toW, x0, fx0);
+		const low = splitLowTerms(e, lowSquare.rounded, lowSquare.error, n0, q0);
+		state.store("x1", e.add(e.add(large, u1.error), e.sub(low.rounded, rounding.toW)));
+		state.store("x0", low.rest);
+	} else if (exact === "square") {
+		const low = splitLowTerms(e, rounding.toW, e.addProduct(u1.error, x0, fx0), n0, q0);
+		state.store("x1", e.sub(large, low.minusCarry));
+		state.store("x0", low.rest);
 	} else {
-		// Here one subtraction recovers the rounding errors of both products. `rest` is exact, because its intermediate sum
-		// is below 2 W^2 + W < 2^53.
-		const bothRounded = e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0);
-		const minusCarry = e.sub(rounding.toW, bothRounded);
-		const rest = e.addProduct(e.subProduct(minusCarry, n0, q0), x0, fx0);
-		state.store("x1", e.sub(large, minusCarry));
-		state.store("x0", rest);
+		const low = e.subProduct(e.addProduct(u1.error, x0, fx0), n0, q0);
+		const carry = e.sub(e.add(low, rounding.toW), rounding.toW);
+		state.store("x1", e.add(large, carry));
+		state.store("x0", e.sub(low, carry));
 	}
+}
+
+/**
+ * Splits h - n0 q0, which may not fit in a double, exactly into carry + rest. `base` is near `toW`, so the carry is a
+ * multiple of W. `rounded` is base + carry.
+ */
+function splitLowTerms(
+	e: Emitter,
+	base: Vector,
+	h: Vector,
+	n0: Vector,
+	q0: Vector,
+): { rounded: Vector; minusCarry: Vector; rest: Vector } {
+	const rounded = e.add(base, e.subProduct(h, n0, q0));
+	const minusCarry = e.sub(base, rounded);
+	return { rounded, minusCarry, rest: e.add(e.subProduct(minusCarry, n0, q0), h) };
 }
 
 /**
@@ -221,28 +241,30 @@ function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 // relative error of at most 2^-53, and n is rounded to an integer. So the next x is below
 // (1/2 + 2 * 0.72 / 16) q = 0.59 q. It is an integer below 2^53.
 //
-// Two doubles, 2^(m - 2) < q < 2^m. With W = 2^(m - 50), let q = q1 + q0, x = a + c and n = n1 + n0, where q1, a and n1
-// are multiples of W, and |q0| <= W/2. Suppose |a| < 0.51 q and |c| <= W. A step computes f x^2 - n q in three parts:
+// Two doubles, 2^(m - 2) < q < 2^m. With W = 2^(m - 51), let q = q1 + q0, x = a + c and n = n1 + n0, where q1, a and n1
+// are multiples of W, and |q0| <= W/2. Suppose |a| < 0.51 q and |c| < 0.501 W. A step computes f x^2 - n q in parts:
 //
-//   - s = f a^2 - n1 q1, where n1 is f a^2 / q1 rounded to a multiple of W, minus 5 W.
-//     Size: (5 ± 0.63) q W: 1/2 from that rounding, and 0.13 from two others.
-//     Why it is exact: a multiple of W^2 below 8 * 2^m W = 2^53 W^2.
+//   - s = f a^2 - n1 q1, where n1 is f a^2 / q1 rounded to a multiple of W, minus 3 W.
+//     Size: (3 ± 0.77) q W: 1/2 from that rounding, and 0.27 from two others.
+//     Why it is exact: a multiple of W^2 below 4 * 2^m W = 2^53 W^2.
 //
 //   - u1 = s + 2 f a c and u2 = u1 - n1 q0, both rounded.
-//     Size: the products are below 2.04 q W and 0.26 q W, so 2.3 q W < u1, and 2 q W < u2 < 8 q W.
+//     Size: the products are below 1.03 q W and 0.27 q W, so 1.2 q W < u1, and 0.9 q W < u2 < 5.1 q W.
 //     Why it is exact: both sums exceed their product, so s - u1 and u1 - u2 are exact, and give
 //     the rounding errors: multiples of W up to W^2.
 //
-//   - u2 - n0 q1, where n0 < 8 W is u2 / q1 rounded.
+//   - u2 - n0 q1, where n0 < 5.1 W is u2 / q1 rounded.
 //     Size: (1/2 + 2^-14) q.
-//     Why it is exact: a multiple of W; with the two errors it goes into the next a.
+//     Why it is exact: a multiple of W; with u2's error it goes into the next a.
 //
-//   - f c^2 and n0 q0, each split into a multiple of W and a remainder.
-//     Size: 2 W^2 and 4 W^2.
-//     Why it is exact: the remainders, up to W/2 each, are the next c. For m <= 75, 2 W^2 + W <
-//     2^53, so one subtraction serves both products.
+//   - h - n0 q0, where h is f c^2 plus u1's error. It is split into a multiple of W and the next c.
+//     Size: |h| < 1.51 W^2, and |n0 q0| < 2.55 W^2.
+//     Why it is exact: for m <= 76, all these are integers below 8 W^2 <= 2^53. For m = 77, the
+//     difference is rounded, but only chooses the carry. h, and -carry - n0 q0 = c - h, are still
+//     below 2 W^2 = 2^53. For larger m, the multiples of W in h go straight into the next a, and
+//     leave |h| <= W/2. The rounding of the difference adds less than 2^-17 W to |c|.
 //
-// So the next |a| is below (1/2 + 2^-14) q + 8 W^2 + W, which is less than 0.51 q for m <= 85. The first x is 2^e,
-// reduced in the same way, except that n1 is a multiple of V = max(W, 2^(e - 50) / 2^floor(log2 q)). For V <= 2^38 the
-// remainders of 5 V W stay below 0.005 q. So e can be 87 more than the bits of q, which saves one squaring in 21 at
-// record size.
+// So the next |a| is below (1/2 + 2^-14) q + 6 W^2, which is less than 0.51 q for m <= 85. The first x is 2^e, reduced
+// in the same way, except that n1 is a multiple of V = max(W, 2^(e - 50) / 2^floor(log2 q)). There, 2^e - n1 q1 is
+// (3 ± 0.63) q V, and |n1 q0| <= q V. For V <= 2^38 the remainders of 4 V W stay below 0.005 q. So e can be 87 more
+// than the bits of q, which saves one squaring in 21 at record size. For m <= 51, W is 1, and q0 and c are 0.

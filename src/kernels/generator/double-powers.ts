@@ -12,31 +12,48 @@
 // of the emitter `e` append code and compute nothing.
 import type { Description } from "../description.ts";
 import { DOUBLE_PARAMETERS, GROUP_SIZE, LIST_OFFSET } from "../../engine/kernel/factor-parameters.ts";
-import { isNative, type Variant } from "../../engine/kernel/variants.ts";
+import type { Variant } from "../../engine/kernel/variants.ts";
 import { oneDoubleSteps, type PowerSteps, type State, STATE_FIELDS, twoDoublesSteps } from "./barrett-steps.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
+import type { Processor } from "./processors.ts";
 
 /** How many candidates are processed together. Their working state fits the L1 cache. */
-const BATCH_SIZE = 512;
+const BATCH_SIZE = 384;
 const STATE_BYTES_PER_GROUP = GROUP_SIZE * STATE_FIELDS.length * BYTES_PER_DOUBLE;
+
+/** How the loops over a batch are unrolled. Fewer vectors would wait for results, and more would not fit the registers. */
+interface Unrolling {
+	/** The vectors per iteration of the first reduction. They must divide a group of candidates. */
+	readonly start: number;
+	/** The vectors per iteration of a squaring. They must divide a batch, and may include unused state in the last. */
+	readonly square: number;
+	/** By how many operations the squaring of each vector lags behind that of the previous one. */
+	readonly lag: number;
+}
+
+const UNROLLING: Readonly<Record<Processor["name"], Unrolling>> = {
+	webAssembly: { start: 1, square: 1, lag: 0 },
+	avx2: { start: 4, square: 4, lag: 2 },
+	avx512: { start: 8, square: 6, lag: 1 },
+};
 
 const TESTS: Readonly<Record<string, (e: Emitter) => PowerSteps>> = {
 	testOneDouble: oneDoubleSteps,
-	testTwoDoubles: (e) => twoDoublesSteps(e, { isLong: false }),
-	testLongDoubles: (e) => twoDoublesSteps(e, { isLong: true }),
+	testTwoDoubles: (e) => twoDoublesSteps(e, "both"),
+	testMediumDoubles: (e) => twoDoublesSteps(e, "square"),
+	testLongDoubles: (e) => twoDoublesSteps(e, "neither"),
 };
 
 export function describeDoublePowers(variant: Variant): Description {
 	const e = new Emitter(variant);
-	// Unroll native loops enough to fill the registers: 4 times for AVX2 (16 registers), and 8 times for AVX-512 (32).
-	const unrolling = isNative(variant.name) ? e.lanes : 1;
+	const unrolling = UNROLLING[e.processor.name];
 	for (const [name, createSteps] of Object.entries(TESTS)) {
 		e.block(`export function ${name}(parameters: usize, list: usize, count: i32): i32`, () => {
 			const steps = createSteps(e);
 			e.block(`for (let left: i32 = count; left > 0; left -= ${BATCH_SIZE})`, () => {
 				e.line(`const groups: i32 = (min(left, ${BATCH_SIZE}) + ${GROUP_SIZE - 1}) / ${GROUP_SIZE};`);
 				e.line(`const stateEnd: usize = parameters + ${DOUBLE_PARAMETERS.state} + groups * ${STATE_BYTES_PER_GROUP};`);
-				emitStart(e, steps, unrolling);
+				emitStart(e, steps, unrolling.start);
 				emitSquarings(e, steps, unrolling);
 				emitResult(e, steps);
 			});
@@ -54,11 +71,14 @@ function emitStart(e: Emitter, steps: PowerSteps, unrolling: number): void {
 	});
 }
 
-function emitSquarings(e: Emitter, steps: PowerSteps, unrolling: number): void {
+function emitSquarings(e: Emitter, steps: PowerSteps, { square, lag }: Unrolling): void {
 	const bitCount = `load<i32>(parameters, ${DOUBLE_PARAMETERS.steps})`;
 	const p = `load<i32>(parameters, ${DOUBLE_PARAMETERS.exponent})`;
 	const squareBatch = (isDoubled: boolean): void =>
-		loopOverBatch(e, unrolling, (states) => e.interleave(states.map((state) => () => steps.square(state, isDoubled))));
+		loopOverBatch(e, square, (states) => {
+			const squarings = states.map((state) => () => steps.square(state, isDoubled));
+			e.interleave(squarings, lag);
+		});
 	e.block(`for (let bit: i32 = ${bitCount} - 1; bit >= 0; bit--)`, () => {
 		e.block(`if (((${p} >> bit) & 1) == 0)`, () => squareBatch(false));
 		e.block(`if (((${p} >> bit) & 1) == 1)`, () => squareBatch(true));
