@@ -144,7 +144,8 @@ function startAt(i: i32): u32 {
 
 function setSegment(first: u64): void {
 	segmentFirst = first;
-	for (let i = 0; i < usedCount + 3 && usedCount > 0; i++) {
+	if (usedCount == 0) return;
+	for (let i = 0; i < usedCount + 3; i++) {
 		const r = primeAt(i);
 		store<u32>(SEGMENT_ROOTS + 4 * i, load<u32>(ROOTS + 4 * i) + r - <u32>(first % r));
 	}
