@@ -143,6 +143,8 @@ export class Prover {
 				return await retryAfterOutage(this.#context.dataDir, signal, () => this.#proveOnce(claim, isLastTry));
 			} catch (error) {
 				if (error instanceof FailedProofError) return { failure: error.message };
+				// A node stops when its disk is full, so a stop and a disk error often coincide. The next start tries again.
+				if (isSystemError(error)) signal.throwIfAborted();
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
 				if (isDiskFull(error) && this.#store?.makeRoom() === true) continue;
 				if (isDiskFull(error) && waitsForDiskSpace) {

@@ -11,6 +11,7 @@ import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
+import { Prover } from "../../../src/engine/proof/prover.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
@@ -56,6 +57,17 @@ function testWithProof(exponent: number, power: number, options: Options = {}): 
 		{ dataDir, saveIntervalMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onWarning },
 	).test();
 }
+
+it("a disk error during a stop ends the proof as stopped, because any other error would end the process", async () => {
+	const result = await testWithProof(127, 3, { name: null });
+	await writeFile(join(dataDir, "proofs"), "a file in the way");
+	const signal = AbortSignal.abort();
+	const context = { dataDir, saveIntervalMs: 1e6, signal, squarers, onSquarings: () => {}, onWarning: () => {} };
+	const prover = new Prover(127, { power: 3, file: join(dataDir, "proofs/made.proof") }, context);
+	prover.residuesFrom(0);
+	const last = { iteration: 127, residue: bigIntToBytes(powerResidue(127, 127), 16) };
+	await expect(prover.prove({ last, result })).rejects.toBe(signal.reason);
+});
 
 describe("a proof that the engine makes", () => {
 	it("is byte for byte that of the reference prover", async () => {
