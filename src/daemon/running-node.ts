@@ -5,7 +5,7 @@ import { scaleTiming } from "../common/scale-timing.ts";
 import type { NodeConfig } from "../options/options.ts";
 import type { NodeState } from "../status/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
-import { type Dependencies, startDaemon } from "./daemon.ts";
+import { type Dependencies, restartDaemon, startDaemon } from "./daemon.ts";
 import type { Daemon } from "./daemon-handle.ts";
 import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "./compute/prime-alert.ts";
@@ -69,17 +69,11 @@ export function runNode(
 		},
 	};
 	let daemon: Daemon;
-	const start = async (isRestart: boolean): Promise<Daemon> =>
-		(daemon = await startDaemon(config, {
-			...dependencies,
-			recent,
-			lease: { ...lease, isRestart },
-			respond: await respond,
-			signal: stopping.signal,
-		}));
+	const start = async (how: typeof startDaemon): Promise<Daemon> =>
+		(daemon = await how(config, { ...dependencies, recent, lease, respond: await respond, signal: stopping.signal }));
 	let starting = startInOwnFolder(given, (chosen) => {
 		config = chosen;
-		return start(/* isRestart */ false);
+		return start(startDaemon);
 	});
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
@@ -96,7 +90,7 @@ export function runNode(
 			if (reason !== undefined) return reason;
 			if (stopping.signal.aborted) return stopRequested;
 			remount = Promise.withResolvers();
-			await (starting = start(/* isRestart */ true));
+			await (starting = start(restartDaemon));
 		}
 	};
 	const stopped = supervise()

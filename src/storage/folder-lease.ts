@@ -151,13 +151,16 @@ export function forgetLostLease(folder: string): void {
 	removeFenceIfLost(leaseFileIn(folder));
 }
 
+/** Whether a previously locked folder is reachable. The folder itself proves nothing: it may be an empty mount point. */
+export function isFolderThere(folder: string): boolean {
+	return existsSync(join(folder, "lock.sqlite"));
+}
+
 /** Waits up to OUTAGE_MS for a previously locked folder to reappear, then rejects with StorageError. */
 export async function untilFolderIsBack(folder: string, { onAway, onBack, signal }: LeaseOptions): Promise<void> {
-	// Look for the lock file, because the folder itself may exist as an empty mount point.
-	const isThere = (): boolean => existsSync(join(folder, "lock.sqlite"));
-	if (isThere()) return;
+	if (isFolderThere(folder)) return;
 	onAway?.(OUTAGE_MS / 1_000);
-	for (let waitedMs = 0; !isThere(); waitedMs += WATCH_INTERVAL_MS) {
+	for (let waitedMs = 0; !isFolderThere(folder); waitedMs += WATCH_INTERVAL_MS) {
 		if (waitedMs >= OUTAGE_MS) throw new StorageError("lost", `the data folder ${folder} ${STAYED_AWAY}`);
 		await sleep(WATCH_INTERVAL_MS);
 		signal?.throwIfAborted();
