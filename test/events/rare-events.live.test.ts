@@ -57,33 +57,45 @@ describe.concurrent("rare events", skipFor(skipReason), () => {
 		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
 	});
 
-	test("a node waits for a disk that goes away again while it opens its files", async ({ expect, onTestFinished }) => {
-		const [link, first, second] = [join(bed.folder(), "disk"), bed.folder(), mkdtempSync("/dev/shm/gimps-node-")];
-		onTestFinished(() => rmSync(second, { recursive: true }));
-		symlinkSync(first, link);
-		const node = await bed.node(["--data-dir", link]);
-		const { key } = await node.logged("listening");
-		await node.logged("node started");
-		// This peer sees when the node begins to stop, and delays the end of that.
-		const peer = connect({ host: "127.0.0.1", port: node.port, allowHalfOpen: true }).resume();
-		peer.write('{"msg_type":"PING","msg_id":1,"msg_forwarder":70001,"msg_originator":70001,"ttl":0,"data":null}\n');
-		await once(peer, "data");
-		const wake = await suspend(node.pid);
-		cpSync(first, second, { recursive: true });
-		rmSync(link);
-		symlinkSync(second, link);
-		wake();
-		await once(peer, "end");
-		rmSync(link);
-		peer.destroy();
-		await node.logged("node stopped");
-		await until("the node misses its folder", () => existsSync(link) || node.log.at(-1).msg !== "node stopped");
-		expect(existsSync(link)).toBe(false);
-		symlinkSync(second, link);
-		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
-		await expect.poll(keys).toEqual([key, key]);
-		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
-	});
+	test.for(["closes", "opens"])(
+		"a node waits for a disk that goes away again while it %s its files",
+		async (step, { expect, onTestFinished }) => {
+			const [link, first, second] = [join(bed.folder(), "disk"), bed.folder(), mkdtempSync("/dev/shm/gimps-node-")];
+			onTestFinished(() => rmSync(second, { recursive: true }));
+			symlinkSync(first, link);
+			const node = await bed.node(["--data-dir", link]);
+			const { key } = await node.logged("listening");
+			await node.logged("node started");
+			// This peer sees when the node begins to stop, and delays the end of that.
+			const peer = connect({ host: "127.0.0.1", port: node.port, allowHalfOpen: true }).resume();
+			peer.write('{"msg_type":"PING","msg_id":1,"msg_forwarder":70001,"msg_originator":70001,"ttl":0,"data":null}\n');
+			await once(peer, "data");
+			const wake = await suspend(node.pid);
+			cpSync(first, second, { recursive: true });
+			rmSync(link);
+			symlinkSync(second, link);
+			wake();
+			await once(peer, "end");
+			if (step === "closes") rmSync(link);
+			// The files are reopened right after this log line, so polling the log would be too slow.
+			const onOutput = (chunk: Buffer): void => {
+				if (step === "opens" && String(chunk).includes("node stopped")) rmSync(link, { force: true });
+			};
+			node.child.stdout!.on("data", onOutput);
+			peer.destroy();
+			const stopped = await node.logged("node stopped");
+			node.child.stdout!.off("data", onOutput);
+			const hasLogged = (text: string): boolean =>
+				node.log.slice(node.log.indexOf(stopped)).some(({ msg }) => msg === text);
+			await until("the node misses its folder", () => existsSync(link) || hasLogged("folder out of reach"));
+			expect(existsSync(link)).toBe(false);
+			symlinkSync(second, link);
+			await until("the node has its folder again", () => node.hasEnded || hasLogged("folder back"));
+			const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
+			await expect.poll(keys).toEqual([key, key]);
+			expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
+		},
+	);
 
 	test("a node dials all addresses of a name, whose nodes do not know each other", async ({ expect }) => {
 		const [hosts, port] = [join(bed.folder(), "hosts"), await freePorts()];
