@@ -126,6 +126,10 @@ export const CASES: readonly Case[] = [
 	unlike(DUPLICATE, "if the copy follows immediately, but not with another message in between", {
 		earlier: [prime(), prime({ msg_id: 9, data: 61 })],
 	}),
+	unlike(DUPLICATE, "if the finder has a higher id than your node, but not if it has a lower one", {
+		input: prime({ msg_originator: YOU - 1 }),
+		earlier: [prime({ msg_originator: YOU - 1 })],
+	}),
 	...newAfter(ping(A), ping(A, 8), "with the same msg_originator"),
 	...newAfter(ping(A), ping(B), "with the same msg_id"),
 	...newAfter(ping(A, 0), ping(B, 0), "that also has msg_id 0"),

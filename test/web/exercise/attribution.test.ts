@@ -53,12 +53,17 @@ const MISTAKES = {
 	"no memory": one(['actions.push({ do: "remember" });', ""], ["RECEIVED_MESSAGES.add(", "("]),
 	"id as key": keyedBy("message.msg_id", "msg_id"),
 	"forwarder in key": keyedBy("`${message.msg_forwarder} ${message.msg_id}`", "(msg_forwarder, msg_id)"),
+	"only lower ids": one(
+		["state.hasSeen(message)", "message.msg_originator > state.id || state.hasSeen(message)"],
+		["== MY_PORT", ">= MY_PORT"],
+	),
 	"late eviction": one(["] > 10", "] > 20"], ["heard > 10", "heard > 20"]),
 };
 
 /** The mistakes, the rules that fail, and the rules that are not checked. */
 const EXPECTED: readonly (readonly [readonly (keyof typeof MISTAKES)[], string, string?])[] = [
 	[["no sender"], "alive"],
+	[["only lower ids"], "pong accept learn forward"],
 	[["wrong sender"], "alive"],
 	[["no PONG"], "pong"],
 	[["error in accept"], "accept"],

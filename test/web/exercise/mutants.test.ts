@@ -9,7 +9,7 @@ import { findRepair } from "../../../src/teaching/exercise/repair.ts";
 import { RULES } from "../../../src/teaching/exercise/rules.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { mutantsOf } from "./mutants.ts";
-import { brokenRules, runPlainly } from "./plain-run.ts";
+import { brokenRules, respondsToOthers, runPlainly } from "./plain-run.ts";
 import { load, NO_OBSERVER } from "./try-code.ts";
 
 // Python takes many times as long, and feedback.test.ts has scripted mistakes in both languages.
@@ -41,7 +41,7 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 				const status = verdict.statuses[id];
 				if (status === "fails") expect.soft(broken, code).toContain(id);
 				// A rule may go unchecked only if the code never does what the rule is about.
-				const isShown = id === "duplicate" ? sent.length > 0 : forwards;
+				const isShown = id === "duplicate" ? respondsToOthers(effects) : forwards;
 				if (status === "waits") expect.soft(isShown, `${id}\n${code}`).toBe(false);
 			}
 			// For an error the panel names no rule.

@@ -78,6 +78,11 @@ function effectsOf(actions: readonly Action[]): Effects {
 	};
 }
 
+/** Whether the code sends anything in response to a message that another node has originated. */
+export function respondsToOthers(actual: readonly Effects[]): boolean {
+	return MESSAGES.some((message, index) => message.msg_originator !== ID && (actual[index]?.sent.length ?? 0) > 0);
+}
+
 export function brokenRules(actual: readonly Effects[], correct: readonly Effects[]): RuleId[] {
 	const rules = MESSAGES.flatMap((message, index): RuleId[] => {
 		if (isDeepStrictEqual(actual[index], correct[index])) return [];
@@ -101,6 +106,8 @@ export function brokenRules(actual: readonly Effects[], correct: readonly Effect
 				sent.some((copy) => !isDeepStrictEqual({ ...copy, to: model.to, ttl: model.ttl }, model)),
 			"not-back": isPrime && sent.some(({ to }) => to === message.msg_forwarder || to === message.msg_originator),
 		};
+		// A PONG and a PRIME with ttl 0 require no message, but an exception is not a valid way to send none.
+		if (actual[index] === null && message.ttl === 0) isBroken[isPrime ? "ttl" : "pong"] = true;
 		return Object.entries(isBroken).flatMap(([rule, is]) => (is ? (rule as RuleId) : []));
 	});
 	return [...new Set(rules)];
