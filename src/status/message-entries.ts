@@ -13,13 +13,13 @@ export type Violation = ReturnType<typeof readFault>;
 export type LogLine = Message | Violation;
 
 /** Parses an entry of the message log of the node with the id `node`. */
-export function readLine(raw: unknown, node: number): LogLine {
+export function readLine(raw: unknown, node: number, boot = ""): LogLine {
 	const type = fieldsOf(raw)["msg_type"];
-	return typeof type === "string" ? readMessage(raw, type, node) : readFault(raw);
+	return typeof type === "string" ? readMessage(raw, type, node, boot) : readFault(raw);
 }
 
 /** Parses a logged message field by field. A schema would be too slow for thousands of messages per second. */
-function readMessage(raw: unknown, type: string, node: number) {
+function readMessage(raw: unknown, type: string, node: number, boot: string) {
 	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } =
 		fieldsOf(raw);
 	const { decisions, catch_up } = fieldsOf(raw);
@@ -40,6 +40,8 @@ function readMessage(raw: unknown, type: string, node: number) {
 		duplicate: duplicate === true,
 		decisions: decisions === undefined ? [] : s.parse(DECISION_LIST, decisions),
 		isCatchUp: catch_up === true,
+		/** Identifies the process that logged the message. It changes when the node restarts. */
+		boot,
 		raw,
 	};
 }

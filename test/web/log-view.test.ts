@@ -158,6 +158,16 @@ test("real calls are judged by the rules, also if the function mistakes a new me
 	expect(calls[1]!.situation).toContain("had the same msg_id");
 });
 
+test("a message that arrives again after a restart of the node is new", () => {
+	const pong = { msg_type: "PONG", msg_id: 9, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null };
+	const actions = [{ do: "hear", peer: 2 }, { do: "remember" }, { do: "send", to: [2], message: pong }];
+	const ping = received("PING", 7, { call: { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions } });
+	const node = recordOf([ping]);
+	node.addEntries("second boot", 2, [ping, ping]);
+	const rules = [...checkCalls(node.entries).values()].map(({ mistake }) => mistake?.rule);
+	expect(rules).toEqual([undefined, undefined, "duplicate"]);
+});
+
 test("a call that threw is explained by its exception", () => {
 	const call = { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions: [] };
 	const { entries } = recordOf([received("PING", 7, { call }), received("PING", 8, { call })]);

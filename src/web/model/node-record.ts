@@ -117,7 +117,9 @@ export class NodeRecord {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;
 		this.#boot = boot;
 		this.#sequence = sequence;
-		const latest = entries.slice(Math.max(0, entries.length - newCount)).map((entry) => readLine(entry, this.id ?? 0));
+		const latest = entries
+			.slice(Math.max(0, entries.length - newCount))
+			.map((entry) => readLine(entry, this.id ?? 0, boot));
 		const added = latest.filter((line) => this.#isCurrent(line) && !this.#hasPrime(line));
 		this.append(added);
 		return added;

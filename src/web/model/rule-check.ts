@@ -40,10 +40,14 @@ export function checkCalls(lines: readonly Line[]): Map<Line, CheckedCall> {
 	/** For each msg_id, the originator of a message that the function has remembered. */
 	const remembered = new Map<number, number>();
 	const errors = lines.filter((line) => line.kind === "output").filter((line) => line.is_error);
+	let boot = "";
 	for (const line of lines.toReversed()) {
 		if (line.kind !== "message") continue;
 		const { call, msg_originator_key: signer } = fieldsOf(line.raw);
 		if (call === undefined || !line.received) continue;
+		// A restarted node has forgotten the earlier messages, and its peers repeat their largest prime.
+		if (line.boot !== boot) for (const memory of [seen, remembered]) memory.clear();
+		boot = line.boot;
 		// The node knows only the duplicates that the function has asked it to remember, so look in the log as well. To a
 		// node, the signed copy of an unsigned PRIME is a new message.
 		const identity = JSON.stringify([line.msg_originator, line.msg_id, signer]);
