@@ -15,9 +15,9 @@ export class SourceFiles {
 		return [...this.#stamps.keys()];
 	}
 
-	/** When any of the files last changed, in Unix milliseconds. Unlike the modification time, this includes renaming. */
+	/** The latest modification time, in Unix milliseconds. It never changes unless hasChanged() reports that too. */
 	get changedAt(): number {
-		return Math.max(...this.paths.map((path) => attempt(() => statSync(path).ctimeMs, 0)));
+		return Math.max(...this.paths.map((path) => attempt(() => statSync(path).mtimeMs, 0)));
 	}
 
 	/**
