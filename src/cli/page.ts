@@ -1,6 +1,6 @@
 // The `page` command: writes an HTML file (the exercise page) that simulates a network in the browser, without a
 // server. It overwrites only files that it wrote itself.
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -40,7 +40,7 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 	builder: (yargs) => withFile(yargs, "HTML file to write"),
 	examples: [["$0 page gossip.html", "write the file, then open it in a browser or send it to others"]],
 	handler: async (_, { file }) => {
-		if (!existsSync(PAGE.source)) {
+		if (!(await waitForBuiltFile(PAGE.source))) {
 			throw new CommandError(`the exercise page has not been built: ${howToBuild()}`);
 		}
 		const problem = copy(PAGE, file);

@@ -1,6 +1,6 @@
-// Lets code wait for a file that is still being built, because `npm start` runs the cluster before the kernels and
-// Python are ready. A running build rewrites its lock file regularly, so the stale lock of a killed build causes only a
-// short wait.
+// Lets code wait for a file that is still being built, because `npm start` runs the cluster before the kernels,
+// gossip.html and Python are ready. A running build rewrites its lock file regularly, so the stale lock of a killed
+// build causes only a short wait.
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isSystemError } from "./file-error.ts";

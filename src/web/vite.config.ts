@@ -1,6 +1,7 @@
 // Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy
 // requires. With --mode standalone it builds the exercise page into dist/standalone, as one file that contains its
 // scripts and styles.
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
@@ -93,6 +94,20 @@ const licenses = (isStandalone: boolean): Plugin => ({
 	},
 });
 
+/** Writes the single file in Vite's place, and atomically, because a running cluster may be waiting to serve it. */
+const atomicWrite: Plugin = {
+	name: "atomic write",
+	enforce: "post",
+	generateBundle({ dir }, bundle) {
+		const page = bundle["standalone.html"];
+		if (dir === undefined || page?.type !== "asset") throw new Error("there is no page");
+		const path = `${dir}/${page.fileName}`;
+		mkdirSync(dir, { recursive: true });
+		writeFileSync(`${path}.new`, page.source);
+		renameSync(`${path}.new`, path);
+	},
+};
+
 /** Turns off Rolldown's warning about slow plugins, which a busy machine would trigger. */
 const checks = { bundlerTimings: false };
 
@@ -106,6 +121,7 @@ export default defineConfig(({ mode }) => {
 		build: {
 			outDir: `../../dist/${isStandalone ? "standalone" : "page"}`,
 			emptyOutDir: true,
+			write: !isStandalone,
 			target: TARGETS,
 			assetsInlineLimit: 0,
 			modulePreload: { polyfill: false },
@@ -127,6 +143,7 @@ export default defineConfig(({ mode }) => {
 			listFiles,
 			isStandalone && singleFile,
 			licenses(isStandalone),
+			isStandalone && atomicWrite,
 		],
 	};
 });

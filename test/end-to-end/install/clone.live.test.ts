@@ -83,6 +83,24 @@ test("three commands finish an interrupted build once, but an installed package 
 	expect(await run()).toContain("it has not been built; reinstall gimps-node");
 });
 
+test("a cluster does not wait for gossip.html, but a command that needs it does", async () => {
+	const [clone, cwd] = [copyClone(), bed.folder()];
+	rmSync(join(clone, "dist/standalone"), { recursive: true });
+	const build = bed.run(["--cluster-first"], {
+		program: [process.execPath, join(clone, "src/build/setup.js")],
+		tied: false,
+	});
+	await build.printed("building");
+	expect(build.stderr).toMatch(/^gimps-node set-up: building the rest in the background/);
+	const command = bed.run(["page", "gossip.html"], {
+		program: [process.execPath, join(clone, "dist/cli/main.js")],
+		cwd,
+	});
+	expect((await command.ended).code, command.stderr).toBe(0);
+	expect(readFileSync(join(cwd, "gossip.html"), "utf8")).toMatch(/<\/html>\s*<!--[^]+-->\n$/);
+	expect((await build.ended).code, build.stderr).toBe(0);
+});
+
 /** What each script prints once it works. Those for a cluster are then stopped. */
 const USER_SCRIPTS = {
 	build: /^$/,
