@@ -26,21 +26,17 @@ function rival(isHigher: boolean, ...exponents: number[]): string {
 }
 
 describe("a node takes", () => {
-	it.for([1, 2])(
-		"7 s of work at first, and 20 s when less than a quarter of that is waiting (%i workers)",
-		(workers) => {
-			// Only one exponent of each block is left.
-			const isListedComposite = (exponent: number): boolean => exponent % 8 !== 1;
-			const node = searching({ workers, secondsPerTest: 1, isListedComposite });
-			const { blocks } = node;
-			expect(taken(node)).toEqual([{ from: blocks[0], to: blocks.at(-1)! + 8, exponents: 7 * workers }]);
-			const waiting = (): number => node.blocks.length - node.tests.length;
-			while (waiting() >= (7 * workers) / 4) node.finish();
-			expect(taken(node)).toHaveLength(1);
-			node.finish();
-			expect(taken(node)[1]!.exponents).toBe(20 * workers);
-		},
-	);
+	it.for([1, 2])("7 s of work at first, and 20 s when less than 5 s is waiting (%i workers)", (workers) => {
+		// Only one exponent of each block is left.
+		const isListedComposite = (exponent: number): boolean => exponent % 8 !== 1;
+		const node = searching({ workers, secondsPerTest: 1, isListedComposite });
+		const { blocks } = node;
+		expect(taken(node)).toEqual([{ from: blocks[0], to: blocks.at(-1)! + 8, exponents: 7 * workers }]);
+		for (let test = 0; test <= workers; test++) node.finish();
+		expect(taken(node)).toHaveLength(1);
+		node.finish();
+		expect(taken(node)[1]!.exponents).toBe(20 * workers);
+	});
 
 	it("only blocks near the lowest open exponent, whatever its key", () => {
 		for (const key of times(20, (index) => keyOf(`key ${index}`))) {
@@ -51,7 +47,6 @@ describe("a node takes", () => {
 
 	it("no further blocks right after a small lease at the end of a range", () => {
 		const node = searching({ from: 2_000_000, to: 2_000_420, secondsPerTest: 0.1 });
-		node.pass(SECOND);
 		node.finish();
 		expect(taken(node)).toHaveLength(1);
 	});
@@ -82,7 +77,7 @@ describe("a node takes", () => {
 		node.finish();
 		node.msUntil(() => node.published.length > 0);
 		node.now += 300;
-		times(5, () => node.finish());
+		times(3, () => node.finish());
 		const { cells } = leasesOf(node).at(-1);
 		expect(taken(node)).toHaveLength(2);
 		for (const blocks of [cells, node.blocks]) expect(blocks).toEqual(blocks.toSorted((a, b) => a - b));
@@ -273,7 +268,6 @@ describe("the lease of a node", () => {
 	it("gives an idle key half a second to take those blocks", () => {
 		const node = searching({ from: 2_000_000, to: 2_001_000, secondsPerTest: 1 });
 		node.trusted("ann").lease([]);
-		times(2, () => node.finish());
 		const takenAfter = (ms: number): number => {
 			node.now += ms;
 			node.finish();
