@@ -78,6 +78,13 @@ export function missingWork(
 	return shared.evidence.trust.trustedKeys.every(isStored) ? null : "it has not stored whom it trusts";
 }
 
+/** Whether a node without workers, which cannot repeat a test, credits a key that its peer has rejected. */
+function missesMistakeOfFinder({ daemon, options }: Checker, peer: Checker): boolean {
+	const { message } = daemon.core.node.base.primes.largest;
+	if (options.searchOptions.workers > 0 || message === null || !isSigned(message)) return false;
+	return peer.daemon.core.shared?.journals.table.find(message.msg_originator_key)?.trust === "rejected";
+}
+
 /** Describes what is wrong between two running nodes; null if nothing is. */
 export function disagreement(
 	one: Checker,
@@ -96,7 +103,8 @@ export function disagreement(
 	const isSignatureUnseen =
 		(a.shared === null || b.shared === null) &&
 		[own, theirs].some(({ message }) => message !== null && isSigned(message));
-	if (isSettled && isCreditDisputed && !isSignatureUnseen) {
+	const isMistakeUnseen = missesMistakeOfFinder(one, other) || missesMistakeOfFinder(other, one);
+	if (isSettled && isCreditDisputed && !isSignatureUnseen && !isMistakeUnseen) {
 		return `it credits ${own.finder} with ${own.exponent}, and its peer ${theirs.finder}`;
 	}
 	if (a.shared === null || b.shared === null) return null;
