@@ -158,7 +158,7 @@ class PrimeSearch {
 	finder = 0;
 	/** All nodes that found the prime by themselves. */
 	readonly finders = new Set<number>();
-	/** The nodes that credited somebody else at any time after the find. */
+	/** The nodes that credited somebody else at any time after they had verified the finder's signature. */
 	readonly misled = new Set<number>();
 	/** Those of them that already trusted the finder. */
 	readonly misledDespiteTrust = new Set<number>();
@@ -175,8 +175,17 @@ class PrimeSearch {
 		});
 		this.ports = this.network.daemons.map(({ port }) => port);
 		for (const daemon of this.network.daemons) {
+			// Until a node has the finder's claim, a thief's may be the only one that it can credit.
+			const requests = new Set<number>();
+			let knowsFinder = false;
+			daemon.observe = () => (_now, input) => (outputs) => {
+				knowsFinder ||= daemon.port === this.finder || (input.type === "verified" && requests.has(input.id));
+				for (const output of outputs) {
+					if (output.type === "verify" && output.key === this.#finderKey) requests.add(output.id);
+				}
+			};
 			daemon.onOutput = (output) => {
-				if (output.type === "record" && output.exponent === PRIME && ![0, output.finder].includes(this.finder)) {
+				if (output.type === "record" && output.exponent === PRIME && knowsFinder && output.finder !== this.finder) {
 					this.#onMisled(daemon);
 				}
 				if (output.type !== "event" || output.event !== "prime-found" || output.facts.exponent !== PRIME) return;
@@ -187,10 +196,13 @@ class PrimeSearch {
 		}
 	}
 
+	get #finderKey(): string | undefined {
+		return this.network.daemons.find((daemon) => daemon.port === this.finder)?.key;
+	}
+
 	#onMisled({ core, port }: SimulatedDaemon): void {
-		const { key } = this.network.daemons.find((daemon) => daemon.port === this.finder)!;
 		this.misled.add(port);
-		if (core.shared!.journals.table.find(key)?.trust === "trusted") this.misledDespiteTrust.add(port);
+		if (core.shared!.journals.table.find(this.#finderKey!)?.trust === "trusted") this.misledDespiteTrust.add(port);
 	}
 
 	/** Called when a node finds the prime. */
@@ -226,7 +238,7 @@ class PrimeSearch {
 
 /**
  * The attacker, which is connected to the nodes with these indexes, claims each find that it
- * receives under its own low id. No node may credit it at any time. But if it has leased the
+ * receives under its own low id. No node that has the finder's claim may credit it. But if it has leased the
  * exponent too, a node can tell the two apart only once it trusts the finder.
  */
 function steal(seed: number, victimIndexes: readonly number[], leasesAll = false): void {
