@@ -322,3 +322,19 @@ it.for([false, true])("a thief with a lower id does not get an earlier prime (it
 	expect(node.events("finder-settled")).toEqual([]);
 	expect(node.core.finderOf({ exponent: 9_689, testers: [thief.key, finder.key] })?.id).toBe(7_000);
 });
+
+it.for([false, true])("an earlier prime goes to the first lease holder only if it claims the find: %s", (claims) => {
+	const node = new ScriptedNode(NO_WORK);
+	const [finder, holder, witness] = [node.trusted("finder"), node.trusted("holder"), node.trusted("witness")];
+	for (const p of [9_689, 9_941]) {
+		node.carrier.sendSigned(p, finder.key, { msg_originator: 7_000 });
+		node.learn(p);
+		finder.publish(ll(p), [p, "C", finder.key]);
+	}
+	witness.publish([9_689, "C", holder.key, finder.key]);
+	holder.publish(ll(9_689));
+	if (claims) holder.publish([9_689, "C", holder.key]);
+	node.pass(MINUTE);
+	const credited = node.core.finderOf({ exponent: 9_689, testers: [finder.key, holder.key] });
+	expect(credited?.key).toBe(claims ? holder.key : finder.key);
+});
