@@ -1,7 +1,7 @@
 // What must be true in the end, once all faults have stopped: the liveness half of the checker.
 import { isSigned } from "../../../src/protocol/messages/kinds.ts";
 import { isKnownMersenne } from "../../../src/search/exponents.ts";
-import { MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
+import { CONFIRMATIONS_FOR_TRUST, MAX_TRUST_CHECK_MS, MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";
 import { type Checker, type Facts, isMisled } from "./checker.ts";
 
 /** A node without an end to its range has to finish this many tests. */
@@ -78,11 +78,18 @@ export function missingWork(
 	return shared.evidence.trust.trustedKeys.every(isStored) ? null : "it has not stored whom it trusts";
 }
 
-/** Whether a node without workers, which cannot repeat a test, credits a key that its peer has rejected. */
-function missesMistakeOfFinder({ daemon, options }: Checker, peer: Checker): boolean {
+/**
+ * Whether a node credits a key that it trusts without any check, while its peer doubts that key despite enough results.
+ * That applies to its own key, and to all keys if it has no workers. docs/design/search.md states this limit.
+ */
+function trustsFinderUnlikePeer({ daemon, options }: Checker, peer: Checker): boolean {
 	const { message } = daemon.core.node.base.primes.largest;
-	if (options.searchOptions.workers > 0 || message === null || !isSigned(message)) return false;
-	return peer.daemon.core.shared?.journals.table.find(message.msg_originator_key)?.trust === "rejected";
+	const { shared } = peer.daemon.core;
+	if (message === null || !isSigned(message) || shared === null) return false;
+	if (options.searchOptions.workers > 0 && message.msg_originator_key !== daemon.key) return false;
+	const journal = shared.journals.table.find(message.msg_originator_key);
+	if (journal?.trust !== "untrusted") return journal?.trust === "rejected";
+	return shared.evidence.knowledge.table.residueCountOf(journal.number) >= CONFIRMATIONS_FOR_TRUST;
 }
 
 /** Describes what is wrong between two running nodes; null if nothing is. */
@@ -103,8 +110,8 @@ export function disagreement(
 	const isSignatureUnseen =
 		(a.shared === null || b.shared === null) &&
 		[own, theirs].some(({ message }) => message !== null && isSigned(message));
-	const isMistakeUnseen = missesMistakeOfFinder(one, other) || missesMistakeOfFinder(other, one);
-	if (isSettled && isCreditDisputed && !isSignatureUnseen && !isMistakeUnseen) {
+	const isTrustUnequal = trustsFinderUnlikePeer(one, other) || trustsFinderUnlikePeer(other, one);
+	if (isSettled && isCreditDisputed && !isSignatureUnseen && !isTrustUnequal) {
 		return `it credits ${own.finder} with ${own.exponent}, and its peer ${theirs.finder}`;
 	}
 	if (a.shared === null || b.shared === null) return null;
