@@ -1,10 +1,10 @@
 // Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy
 // requires. With --mode standalone it builds the exercise page into dist/standalone, as one file that contains its
 // scripts and styles.
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
+import { writeAtomically } from "../platform/atomic-file.ts";
 import { polyfills, TARGETS, tooOldNotice } from "./compatibility/oldest-browsers.ts";
 import { licensesOf } from "./licenses.ts";
 
@@ -98,13 +98,10 @@ const licenses = (isStandalone: boolean): Plugin => ({
 const atomicWrite: Plugin = {
 	name: "atomic write",
 	enforce: "post",
-	generateBundle({ dir }, bundle) {
+	async generateBundle({ dir }, bundle) {
 		const page = bundle["standalone.html"];
 		if (dir === undefined || page?.type !== "asset") throw new Error("there is no page");
-		const path = `${dir}/${page.fileName}`;
-		mkdirSync(dir, { recursive: true });
-		writeFileSync(`${path}.new`, page.source);
-		renameSync(`${path}.new`, path);
+		await writeAtomically(`${dir}/${page.fileName}`, [page.source]);
 	},
 };
 
