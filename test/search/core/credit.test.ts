@@ -338,3 +338,18 @@ it.for([false, true])("an earlier prime goes to the first lease holder only if i
 	const credited = node.core.finderOf({ exponent: 9_689, testers: [finder.key, holder.key] });
 	expect(credited?.key).toBe(claims ? holder.key : finder.key);
 });
+
+it.for([false, true])(
+	"without a PRIME, a claimant outranks the lease holder only if it is trusted: %s",
+	(isTrusted) => {
+		const node = new ScriptedNode(NO_WORK);
+		const [holder, witness] = [node.trusted("holder"), node.trusted("witness")];
+		const claimant = isTrusted ? node.trusted("claimant") : node.author("claimant");
+		claimant.publish(ll(9_689), [9_689, "C", claimant.key]);
+		witness.publish([9_689, "C", holder.key, claimant.key]);
+		holder.publish(ll(9_689));
+		node.pass(MINUTE);
+		const credited = node.core.finderOf({ exponent: 9_689, testers: [claimant.key, holder.key] });
+		expect(credited?.key).toBe(isTrusted ? claimant.key : holder.key);
+	},
+);
