@@ -1,14 +1,10 @@
 // The folders of a node, of a hunt with jobs and of `work`, as release 1.3.0 left them.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, it } from "vitest";
 import { PlainPeer } from "../helpers/plain-peer.ts";
 import { freePorts } from "../helpers/ports.ts";
-import { TestBed } from "../helpers/test-bed.ts";
+import { test } from "../helpers/test-with-bed.ts";
 import { OldFolder, parseResults } from "./old-folder.ts";
-
-const bed = new TestBed();
-afterEach(() => bed.close());
 
 const SLOW_POLL = { interval: 2_000, timeout: 200_000 };
 
@@ -16,7 +12,7 @@ async function joinLine(options: string): Promise<string> {
 	return `join club.txt --host 127.0.0.1 --http 0 --prove-above 0 --double-check 0 --peers ${await freePorts()} ${options}`;
 }
 
-it("a node has its results, also the unsigned ones, and continues its test", async () => {
+test.concurrent("a node has its results, also the unsigned ones, and continues its test", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0");
 	const results = async () => parseResults((await folder.run("results --all --to 10000")).stdout);
 	// The results from 9900 on were stored without a time.
@@ -39,14 +35,14 @@ it("a node has its results, also the unsigned ones, and continues its test", asy
 	]);
 });
 
-it("an export gets past the lock of a killed uploader", async () => {
+test.concurrent("an export gets past the lock of a killed uploader", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0");
 	await folder.run("results --export upload --user sophie");
 	expect(folder.resultsIn("upload/results.json.txt")).toHaveLength(10);
 	expect(folder.find("upload/**/*.proof")).toHaveLength(4);
 });
 
-it("a job continues the test that it has taken over", async () => {
+test.concurrent("a job continues the test that it has taken over", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-hunt");
 	rmSync(join(folder.path, "gimps-data/node-1"), { recursive: true });
 	const node = await folder.start(await joinLine("--job 2")).listening();
@@ -60,7 +56,7 @@ it("a job continues the test that it has taken over", async () => {
 	]);
 });
 
-it("jobs that have never started obey the requests that wait for them", async () => {
+test.concurrent("jobs that have never started obey the requests that wait for them", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-hunt");
 	const paused = await folder.start(await joinLine("--job 3")).listening();
 	await expect.poll(() => paused.state()).toMatchObject({ hunt: { paused: expect.any(String) } });
@@ -68,7 +64,7 @@ it("jobs that have never started obey the requests that wait for them", async ()
 	expect((await folder.run(await joinLine("--job 4"))).stdout).toContain("node left");
 });
 
-it("work that has never started stays paused", async () => {
+test.concurrent("work that has never started stays paused", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-work/array");
 	folder.write("work-1/worktodo.txt", "Test=9697\n");
 	const work = folder.start("work --dir work-1 --exit-when-done");
@@ -78,10 +74,10 @@ it("work that has never started stays paused", async () => {
 	expect(folder.resultsIn("work-1/results.json.txt")).toHaveLength(1);
 });
 
-it.for([
+test.concurrent.for([
 	["locked", { res64: "A23DAD2328692889" }, 0],
 	["proved", { res64: "797E6D157DFD5794", proof: { md5: "fd732aac529295bee8ba4b17d34e92a9" } }, 1],
-] as const)("the killed work in %s gives one result", async ([name, result, proofs]) => {
+] as const)("the killed work in %s gives one result", async ([name, result, proofs], { bed, expect }) => {
 	const folder = new OldFolder(bed, `8450dea0-work/${name}`);
 	await folder.run("work --exit-when-done");
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([result]);
@@ -89,7 +85,7 @@ it.for([
 	expect(folder.read("worktodo.txt")).toBe("# my own list\n");
 });
 
-it("a peer's receipts for three of four proofs count", async () => {
+test.concurrent("a peer's receipts for three of four proofs count", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-wire");
 	const port = await freePorts();
 	const node = folder.start(`--id 27200 --port ${port} --workers 0 --from 9689 --to 9721 --stale-after 600`);

@@ -4,26 +4,23 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { afterEach, expect, onTestFinished, test } from "vitest";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
+import type { RunningNode, TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
 import { until } from "../../helpers/until.ts";
-
-const bed = new TestBed();
-afterEach(() => bed.close());
 
 const addressAt = async (node: RunningNode, port: number) =>
 	(await node.state()).addresses!.find(({ address }) => address === `127.0.0.1:${port}`);
 const count = (node: RunningNode, msg: string) => node.log.filter((line) => line.msg === msg).length;
 
-async function status(node: RunningNode, ...args: string[]): Promise<string> {
+async function status(bed: TestBed, node: RunningNode, ...args: string[]): Promise<string> {
 	const command = bed.run(["status", node.url, ...args]);
 	await command.ended;
 	return command.stdout;
 }
 
-test("reports a separate cause for each address", async () => {
+test.concurrent("reports a separate cause for each address", async ({ bed, expect, onTestFinished }) => {
 	const keyFile = join(bed.folder(), "key");
 	writeFileSync(keyFile, formatNetworkKey(randomBytes(32)));
 	const mute = createServer((socket) => socket.on("error", () => {}).resume()).listen(0, "127.0.0.1");
@@ -43,17 +40,17 @@ test("reports a separate cause for each address", async () => {
 			.poll(() => addressAt(node, port))
 			.toMatchObject({ source: "configured", state: "failed", cause, last_seen: null });
 	}
-	const text = await status(node);
+	const text = await status(bed, node);
 	for (const port of Object.values(ports)) {
 		const { address, cause, hint } = (await addressAt(node, port))!;
 		// A node with peers that finds itself in --peers is a healthy seed.
 		expect(text.includes(`${address}: ${hint}`), text).toBe(cause !== "self");
 		expect(node.log.filter((line) => line["hint"] === hint)).toHaveLength(1);
 	}
-	expect(await status(node, "--addresses")).toMatch(new RegExp(`:${good.port} +configured +connected +now`));
+	expect(await status(bed, node, "--addresses")).toMatch(new RegExp(`:${good.port} +configured +connected +now`));
 });
 
-test("connects once a peer with the same id gets another", async () => {
+test.concurrent("connects once a peer with the same id gets another", async ({ bed, expect }) => {
 	const twin = await bed.node(["--id", "7"]);
 	const node = await bed.node(["--id", "7", "--peers", String(twin.port)]);
 	await expect.poll(() => addressAt(node, twin.port)).toMatchObject({ cause: "duplicate-id" });
@@ -63,20 +60,23 @@ test("connects once a peer with the same id gets another", async () => {
 	await node.logged("link opened", { peer: 8 });
 });
 
-test.for(["shared", "alone"])("both ends warn once about a taken id (--search %s)", async (search) => {
-	const seed = await bed.node(["--search", search]);
-	const args = ["--search", search, "--id", "7", "--peers", String(seed.port)];
-	const first = await bed.node(args);
-	await first.logged("link opened");
-	const second = await bed.node(args);
-	await until("it has tried three times", () => count(second, "link closed") >= 3);
-	await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ cause: "duplicate-id" });
-	expect([seed, first, second].map((node) => count(node, "duplicate id"))).toEqual([1, 0, 1]);
-	await first.end("SIGTERM");
-	await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ state: "connected" });
-});
+test.concurrent.for(["shared", "alone"])(
+	"both ends warn once about a taken id (--search %s)",
+	async (search, { bed, expect }) => {
+		const seed = await bed.node(["--search", search]);
+		const args = ["--search", search, "--id", "7", "--peers", String(seed.port)];
+		const first = await bed.node(args);
+		await first.logged("link opened");
+		const second = await bed.node(args);
+		await until("it has tried three times", () => count(second, "link closed") >= 3);
+		await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ cause: "duplicate-id" });
+		expect([seed, first, second].map((node) => count(node, "duplicate id"))).toEqual([1, 0, 1]);
+		await first.end("SIGTERM");
+		await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ state: "connected" });
+	},
+);
 
-test("reports two configured peers that share an id", async () => {
+test.concurrent("reports two configured peers that share an id", async ({ bed, expect }) => {
 	const twins = await Promise.all([bed.node(["--id", "7"]), bed.node(["--id", "7"])]);
 	const node = await bed.node(["--peers", twins.map(({ port }) => port).join()]);
 	await node.logged("duplicate id", { peer: 7 });
@@ -87,7 +87,7 @@ test("reports two configured peers that share an id", async () => {
 	await node.logged("link opened", { peer: 8 });
 });
 
-test("does not mistake two addresses of one node for a duplicate id", async () => {
+test.concurrent("does not mistake two addresses of one node for a duplicate id", async ({ bed, expect }) => {
 	const peer = await bed.node();
 	const node = await bed.node(["--peers", `${peer.port},localhost:${peer.port}`]);
 	await node.logged("link closed", { still_linked: true });
@@ -95,7 +95,7 @@ test("does not mistake two addresses of one node for a duplicate id", async () =
 	expect(count(node, "duplicate id") + count(peer, "duplicate id")).toBe(0);
 });
 
-test("logs remembered peers, and --forget-peers drops them but keeps the key", async () => {
+test.concurrent("logs remembered peers, and --forget-peers drops them but keeps the key", async ({ bed, expect }) => {
 	const peer = await bed.node();
 	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 	const first = await bed.node([...args, "--peers", String(peer.port)]);
@@ -115,7 +115,7 @@ test("logs remembered peers, and --forget-peers drops them but keeps the key", a
 	}
 });
 
-test("counts all 17 primes with exponents up to 2,500", async () => {
+test.concurrent("counts all 17 primes with exponents up to 2,500", async ({ bed, expect }) => {
 	const node = await bed.node(["--workers", "1", "--to", "2500", "--generate-every", "0"]);
 	await node.logged("range settled");
 	await expect

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { test, type TestContext } from "vitest";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import { type DaemonProcess, seededProgram } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
@@ -20,48 +20,53 @@ const NAME_SERVER = `const server = require("node:dgram").createSocket("udp4").o
 	if (question.includes("slow")) setTimeout(() => server.send([header, question, record], port, address), 6000);
 }).bind(53, "127.0.0.1", () => console.error("ready"))`;
 
-const bed = new TestBed();
-let lab: NetworkLab | undefined;
-let folder: string;
-beforeEach(async ({ skip }) => {
+/** Creates the hosts of one test, and the functions that run commands on them. */
+async function openLan({ skip, onTestFinished }: TestContext) {
 	const reason = labSkipReason();
 	skip(reason !== undefined, reason);
-	folder = bed.folder();
-	lab = await NetworkLab.open(HOSTS, join(folder, "hosts"));
+	const bed = new TestBed();
+	const folder = bed.folder();
+	const lab = await NetworkLab.open(HOSTS, join(folder, "hosts"));
+	onTestFinished(async () => {
+		await bed.close();
+		await lab.close();
+	});
 	// An unanswered lookup takes 150 s, so a test that waits for one fails.
 	writeFileSync(join(folder, "resolv.conf"), "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n");
-});
-afterEach(async () => {
-	await bed.close();
-	await lab?.close();
-});
 
-/** Each host has its own home folder, unless one is given. */
-function run(host: string, line: string, home = host): DaemonProcess {
-	const mounts = ["hosts", "resolv.conf"].map((file) => `mount --bind ${join(folder, file)} /etc/${file}`).join(" && ");
-	const cwd = join(folder, home);
-	mkdirSync(cwd, { recursive: true });
-	const env = line.startsWith("-") ? { GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" } : {};
-	const shell = ["unshare", "--mount", "--uts", "sh", "-c", `hostname ${host} && ${mounts} && exec "$@"`, "sh"];
-	return bed.run(line.split(" "), { cwd, env, program: [...lab!.onNetworkOf(host), ...shell, ...seededProgram()] });
+	/** Each host has its own home folder, unless one is given. */
+	function run(host: string, line: string, home = host): DaemonProcess {
+		const mounts = ["hosts", "resolv.conf"]
+			.map((file) => `mount --bind ${join(folder, file)} /etc/${file}`)
+			.join(" && ");
+		const cwd = join(folder, home);
+		mkdirSync(cwd, { recursive: true });
+		const env = line.startsWith("-") ? { GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" } : {};
+		const shell = ["unshare", "--mount", "--uts", "sh", "-c", `hostname ${host} && ${mounts} && exec "$@"`, "sh"];
+		return bed.run(line.split(" "), { cwd, env, program: [...lab.onNetworkOf(host), ...shell, ...seededProgram()] });
+	}
+
+	function start(host: string, line: string, home = host): Promise<DaemonProcess> {
+		return run(host, line, home).listening();
+	}
+
+	async function status(host: string, home = host): Promise<string> {
+		const command = run(host, "status", home);
+		await command.ended;
+		return command.stdout;
+	}
+
+	function stateReader(host: string): () => Promise<NodeState> {
+		const client = new HttpClient(lab.on(host));
+		return () => client.json("http://127.0.0.1:8080/state");
+	}
+
+	return { bed, folder, lab, run, start, status, stateReader };
 }
 
-function start(host: string, line: string, home = host): Promise<DaemonProcess> {
-	return run(host, line, home).listening();
-}
-
-async function status(host: string, home = host): Promise<string> {
-	const command = run(host, "status", home);
-	await command.ended;
-	return command.stdout;
-}
-
-function stateReader(host: string): () => Promise<NodeState> {
-	const client = new HttpClient(lab!.on(host));
-	return () => client.json("http://127.0.0.1:8080/state");
-}
-
-test("five hosts share a search, and stay connected without the first", async () => {
+test.concurrent("five hosts share a search, and stay connected without the first", async (context) => {
+	const { expect } = context;
+	const { lab, start, status, stateReader } = await openLan(context);
 	const line = `${COMMAND} --workers 1 --from 9000 --to 10000 --generate-every 0`;
 	const nodes = await Promise.all(HOSTS.map((host) => start(host, line)));
 	const states = HOSTS.map(stateReader);
@@ -81,11 +86,13 @@ test("five hosts share a search, and stay connected without the first", async ()
 	expect(seed).not.toMatch(/Not connected|Warning|key /);
 	// No journal has a name.
 	expect((await states[0]!()).members!.slice(1).map(({ name }) => name)).toEqual(["", "", "", ""]);
-	lab!.cut("lab1");
+	lab.cut("lab1");
 	for (const state of states.slice(1)) await expect.poll(state).toMatchObject({ links: { length: 3 } });
 });
 
-test("suggests --lan, and keeps the folder and the key when it is added", async () => {
+test.concurrent("suggests --lan, and keeps the folder and the key when it is added", async (context) => {
+	const { expect } = context;
+	const { start } = await openLan(context);
 	const [before, node] = await Promise.all([start("lab1", "--port 5001"), start("lab2", COMMAND)]);
 	expect((await node.logged("dial failed"))["hint"]).toContain("--lan");
 	await before.end("SIGTERM");
@@ -94,13 +101,17 @@ test("suggests --lan, and keeps the folder and the key when it is added", async 
 	await node.logged("link opened", { peer: after.node });
 });
 
-test("explicit options take precedence over --lan", async () => {
+test.concurrent("explicit options take precedence over --lan", async (context) => {
+	const { expect } = context;
+	const { start } = await openLan(context);
 	const node = await start("lab1", "--lan --id 7 --host 10.77.0.1 --advertise lab1:6001");
 	expect(await node.logged("listening")).toMatchObject({ node: 7, host: "10.77.0.1", advertise: "lab1:6001" });
 });
 
-test("advertises the address that reaches its peers, and follows a new one", async () => {
-	lab!.run(`ip -n lab2 link add eth1 type veth peer name uplink
+test.concurrent("advertises the address that reaches its peers, and follows a new one", async (context) => {
+	const { expect } = context;
+	const { lab, start, stateReader } = await openLan(context);
+	lab.run(`ip -n lab2 link add eth1 type veth peer name uplink
 		ip -n lab2 address add 10.78.0.2/24 dev eth1
 		ip -n lab2 link set uplink up && ip -n lab2 link set eth1 up
 		ip -n lab2 route add default dev eth1`);
@@ -111,25 +122,29 @@ test("advertises the address that reaches its peers, and follows a new one", asy
 	const learned = async () =>
 		(await state()).addresses!.filter((each) => each.state === "connected").map(({ address }) => address);
 	await expect.poll(learned).toEqual(["10.77.0.2:5001"]);
-	lab!.run("ip -n lab2 address flush dev eth0 && ip -n lab2 address add 10.77.0.22/24 dev eth0");
+	lab.run("ip -n lab2 address flush dev eth0 && ip -n lab2 address add 10.77.0.22/24 dev eth0");
 	await expect.poll(learned).toEqual(["10.77.0.22:5001"]);
 });
 
-test("dead names delay neither a slow name nor the shutdown", async () => {
+test.concurrent("dead names delay neither a slow name nor the shutdown", async (context) => {
+	const { expect } = context;
+	const { bed, lab, start } = await openLan(context);
 	await bed
-		.run(["-e", NAME_SERVER], { tied: false, program: [...lab!.onNetworkOf("lab2"), process.execPath] })
+		.run(["-e", NAME_SERVER], { tied: false, program: [...lab.onNetworkOf("lab2"), process.execPath] })
 		.printed("ready");
 	await start("lab1", "--lan --id 1 --http-host 0.0.0.0 --http-allow slow.test");
 	const dead = Array.from({ length: 40 }, (_, index) => `dead${index}.test:5001`).join();
 	const node = await start("lab2", `--lan --peers ${dead},slow.test:5001 --http-peers dead.test:8080,slow.test:8080`);
 	await node.logged("link opened", { peer: 1, address: "slow.test:5001" });
-	const client = new HttpClient(lab!.on("lab2"));
+	const client = new HttpClient(lab.on("lab2"));
 	await expect.poll(() => client.json("http://127.0.0.1:8080/1/state")).toMatchObject({ id: 1 });
 	node.child.kill("SIGTERM");
 	await expect.poll(() => node.child.exitCode).toBe(0);
 });
 
-test("machines with a shared home keep their own folders, in whatever order they start", async () => {
+test.concurrent("machines with a shared home keep their own folders, in whatever order they start", async (context) => {
+	const { expect } = context;
+	const { run, start, status } = await openLan(context);
 	const nodes = await Promise.all(["lab1", "lab2"].map((host) => start(host, COMMAND, "home")));
 	await nodes[0]!.logged("link opened", { peer_label: "lab2" });
 	expect(await status("lab2", "home")).toMatch(/This node +lab2/);
@@ -147,7 +162,9 @@ test("machines with a shared home keep their own folders, in whatever order they
 	}
 });
 
-test("a refused start changes nothing, and an open dashboard sees the node that moves", async () => {
+test.concurrent("a refused start changes nothing, and an open dashboard sees the node that moves", async (context) => {
+	const { expect } = context;
+	const { folder, run, start } = await openLan(context);
 	await start("lab1", COMMAND, "home");
 	const dashboard = run("lab2", "dashboard --http 8080", "home");
 	await expect.poll(() => dashboard.stdout + dashboard.stderr).toContain("not showing node-5001");
@@ -160,7 +177,9 @@ test("a refused start changes nothing, and an open dashboard sees the node that 
 	await expect.poll(() => dashboard.stdout + dashboard.stderr).toMatch(/(?<!not )showing node-5001/);
 });
 
-test("a machine that is renamed while its node runs is not taken for another one", async () => {
+test.concurrent("a machine that is renamed while its node runs is not taken for another one", async (context) => {
+	const { expect } = context;
+	const { bed, folder, start } = await openLan(context);
 	const node = await start("lab1", "--lan --id 7");
 	const onMachine = ["nsenter", `--target=${node.child.pid}`, "--uts", "--net"];
 	// Suspend the node, so that no heartbeat reports the new name.
@@ -173,14 +192,17 @@ test("a machine that is renamed while its node runs is not taken for another one
 	expect(readdirSync(join(folder, "lab1/gimps-data"))).toEqual(["node-7"]);
 });
 
-test("connects to a name that has only an IPv6 address", async () => {
-	for (const n of [1, 2]) lab!.run(`ip -n lab${n} address add fd07::${n}/64 dev eth0 nodad`);
+test.concurrent("connects to a name that has only an IPv6 address", async (context) => {
+	const { folder, lab, start } = await openLan(context);
+	for (const n of [1, 2]) lab.run(`ip -n lab${n} address add fd07::${n}/64 dev eth0 nodad`);
 	writeFileSync(join(folder, "hosts"), "fd07::1 lab1\n");
 	await start("lab1", COMMAND);
 	await (await start("lab2", COMMAND)).logged("link opened", { peer_label: "lab1" });
 });
 
-test("two clones and their seed all report the copied folder", async () => {
+test.concurrent("two clones and their seed all report the copied folder", async (context) => {
+	const { expect } = context;
+	const { folder, start, status } = await openLan(context);
 	await (await start("lab2", "--lan")).end("SIGTERM");
 	cpSync(join(folder, "lab2"), join(folder, "lab3"), { recursive: true });
 	const nodes = await Promise.all(HOSTS.slice(0, 3).map((host) => start(host, `${COMMAND} --ping-every 0.5`)));

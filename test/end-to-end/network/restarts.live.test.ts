@@ -3,18 +3,15 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterEach, expect, test } from "vitest";
 import { PEER_IS_FULL } from "../../../src/common/connection.ts";
 import { mistakeInRest } from "../../../src/protocol/messages/parse.ts";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
-import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
+import type { RunningNode, TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
 import { until } from "../../helpers/until.ts";
 
-const bed = new TestBed();
-afterEach(() => bed.close());
-
 /** A node that keeps its folder, but gets another port at each start, so that no peer finds it again. */
-function owner() {
+function owner(bed: TestBed) {
 	const dataDir = bed.folder();
 	const folder = join(dataDir, "node-70001");
 	return {
@@ -40,24 +37,24 @@ function owner() {
 	};
 }
 
-const peerOf = ({ port }: RunningNode): Promise<RunningNode> => bed.node(["--peers", String(port)]);
+const peerOf = (bed: TestBed, { port }: RunningNode): Promise<RunningNode> => bed.node(["--peers", String(port)]);
 const testing = (exponent: string): string[] => ["--workers", "1", "--from", exponent, "--to", exponent];
 
-test("after a crash a node dials a peer that had dialled it", async () => {
-	const { start, stored } = owner();
+test.concurrent("after a crash a node dials a peer that had dialled it", async ({ bed, expect }) => {
+	const { start, stored } = owner(bed);
 	const first = await start();
-	const peer = await peerOf(first);
+	const peer = await peerOf(bed, first);
 	await until("the peer is stored", () => stored().peers.length > 0);
 	await first.end("SIGKILL");
 	expect(await (await start()).logged("link opened")).toMatchObject({ peer: peer.port, direction: "dialled" });
 });
 
-test.for(["this release", "1.3.0"])(
+test.concurrent.for(["this release", "1.3.0"])(
 	"without its peers a node of %s exits unsigned, and its lines never change",
-	async (release) => {
-		const { start, stored, edit, results, folder } = owner();
+	async (release, { bed, expect }) => {
+		const { start, stored, edit, results, folder } = owner(bed);
 		const first = await start(...testing("9697"));
-		const peer = await peerOf(first);
+		const peer = await peerOf(bed, first);
 		const { key, seq } = await until("the peer has the result", () => stored().delivered);
 		await Promise.all([first.end("SIGTERM"), peer.end("SIGTERM")]);
 		// As if the peer had no address that can be dialled.
@@ -79,31 +76,34 @@ test.for(["this release", "1.3.0"])(
 		await sleep(1_100);
 		expect(await results()).toBe(shown);
 
-		await peerOf(await start());
+		await peerOf(bed, await start());
 		await until("the result is signed", () => stored().unwritten.length === 0);
 		expect(await results()).toBe(shown);
 	},
 );
 
-test("a full node tells those that it evicts why", async () => {
+test.concurrent("a full node tells those that it evicts why", async ({ bed, expect }) => {
 	const seed = await bed.node(["--max-links", "2"]);
-	const first = await peerOf(seed);
+	const first = await peerOf(bed, seed);
 	await first.logged("link opened");
-	await peerOf(seed);
+	await peerOf(bed, seed);
 	expect(await first.logged("link closed", { reason: PEER_IS_FULL })).toMatchObject({ peer: seed.port });
 });
 
-test("a plain peer that is evicted receives nothing but JSON", async () => {
-	const seed = await bed.node(["--max-links", "2"]);
+test.concurrent("a plain peer that is evicted receives nothing but JSON", async ({ bed, expect }) => {
+	const seed = await bed.node(["--max-links", "2", "--stale-after", "600"]);
 	const plain = await bed.peer(seed, 70_001);
+	// A PONG that arrives as the node closes the socket causes a TCP reset, which may discard the notice.
+	plain.answers = false;
+	await plain.ping();
 	let text = "";
 	plain.socket.on("data", (bytes) => (text += String(bytes)));
-	await peerOf(seed);
+	await peerOf(bed, seed);
 	await expect.poll(() => plain.received.at(-1)).toMatchObject({ msg_type: "FULL", ttl: 0, data: null });
 	expect(mistakeInRest(text.split("\n").at(-1)), "the warning of earlier releases").toBeUndefined();
 });
 
-test("a peer stays while a line of it arrives for longer than it may be silent", async () => {
+test.concurrent("a peer stays while a line of it arrives for longer than it may be silent", async ({ bed, expect }) => {
 	const peer = await bed.peer(await bed.node(["--stale-after", "4"]), 70_002);
 	peer.answers = false;
 	for (let part = 0; part < 60; part++) {
@@ -113,7 +113,7 @@ test("a peer stays while a line of it arrives for longer than it may be silent",
 	expect(await peer.ping()).toMatchObject({ msg_type: "PONG" });
 });
 
-test("nodes that are no club get no advice about invitations", async () => {
+test.concurrent("nodes that are no club get no advice about invitations", async ({ bed, expect }) => {
 	const finished = await bed.node(["--name", "Ada", ...testing("9697")]);
 	await finished.logged("range settled");
 	const other = await bed.node(["--name", "Bob", "--peers", String(finished.port)]);

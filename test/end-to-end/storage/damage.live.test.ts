@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { storedBatches } from "../../helpers/stored-batches.ts";
@@ -74,11 +75,11 @@ test.concurrent(
 		const own = join(folder, `node-${port}`);
 		const search = ["--workers", "1", "--nice", "0", "--from", "20000", "--to", "20100", "--exit-when-done"];
 		const options = ["--port", String(port), "--data-dir", folder, ...search];
-		expect(await bed.run(options).ended).toMatchObject({ code: 0 });
+		expect(await bed.run(options, { env: FAST_TIMERS }).ended).toMatchObject({ code: 0 });
 		const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
 		const keyFile = readFileSync(join(own, first!), "utf8");
 		for (const name of readdirSync(own).filter((each) => each.startsWith("ledger.sqlite"))) rmSync(join(own, name));
-		const again = bed.run(options);
+		const again = bed.run(options, { env: FAST_TIMERS });
 		expect(await again.ended).toMatchObject({ code: 0 });
 		const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
 		expect(after).not.toBe(before);
