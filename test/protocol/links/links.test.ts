@@ -1,6 +1,7 @@
 // Tests who is blamed for violations, which links count as good, and what happens on a link before
 // its peer has proved a key.
 import { describe, expect, it } from "vitest";
+import { TIMING } from "../../../src/protocol/base/routines.ts";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
 import { HOUR, MINUTE, ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
@@ -169,6 +170,18 @@ describe("a second link to a peer", () => {
 		expect(second.got("PRIME").map(({ data }) => data)).toEqual([13, 2]);
 		expect(node.msUntil(() => !first.isOpen)).toBe(2 * SECOND);
 		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
+	});
+
+	it("does not go stale while it waits, whenever it opens between two PINGs", () => {
+		for (let phaseMs = 0; phaseMs < 2 * SECOND; phaseMs += 100) {
+			const timing = { ...TIMING, pingEveryMs: 2 * SECOND, evictEveryMs: 500, staleAfterMs: 3 * SECOND };
+			const node = new ScriptedNode({ ...PLAIN, timing });
+			node.pass(10 * SECOND + phaseMs);
+			const first = node.connect({ answersPings: false });
+			node.connect({ id: first.id });
+			node.pass(10 * SECOND);
+			expect(reasons(node), `after ${phaseMs} ms`).toEqual([[first.link, "gave way"]]);
+		}
 	});
 
 	it("takes over if it proves a key", () => {
