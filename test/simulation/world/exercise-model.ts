@@ -83,7 +83,11 @@ export class ExerciseModel {
 
 	/** Routine 3: no connected peer waits longer than a period for a PING. */
 	#ping(now: number, sends: readonly Send[]): void {
-		const pinged = recipientsOf(sends.filter(({ message }) => message.msg_type === "PING"));
+		const pings = sends.filter(({ message }) => message.msg_type === "PING");
+		// A peer whose second link waits to replace the first is pinged on both.
+		const links = pings.flatMap(({ to }) => to.map(({ link }) => link));
+		assert.equal(new Set(links).size, links.length, "a link gets only one PING in a period");
+		const pinged = [...new Set(recipientsOf(pings))];
 		const nextAt = this.#node.base.routines.at("ping");
 		const isRound = now >= this.#pingAt;
 		if (isRound || pinged.length > 0) {
