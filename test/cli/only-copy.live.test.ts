@@ -18,7 +18,7 @@ test.concurrent("leave warns until a peer has had everything, also after a resta
 	const [port, peerPort] = [await freePorts(), await freePorts()];
 	const range = ["--from", "9680", "--to", "9700", "--prove-above", "0"];
 	const own = [...range, "--workers", "1", "--name=Cleo", "--port", `${port}`, "--data-dir", dataDir];
-	const start = (...args: string[]) => bed.node([...own, `--peers=${peerPort}`, ...args]);
+	const start = (...args: string[]) => bed.node([...own, `--peers=${peerPort}`, ...args], { env: FAST_TIMERS });
 	const leave = async (): Promise<string> => (await runGimpsNode(["leave"], { dataDir })).stderr;
 
 	const alone = await start();
