@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, it } from "vitest";
+import { expect, it, type TestContext } from "vitest";
 import type { DaemonProcess, ProcessOptions } from "../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { suspend } from "../helpers/process-tree.ts";
@@ -11,19 +11,16 @@ import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
 import { skipFor } from "../helpers/skip.ts";
 
-const skipReason = sharedDiskSkipReason();
+const OPTIONS = { ...skipFor(sharedDiskSkipReason()), timeout: 400_000 };
 
-const LIMIT = { timeout: 400_000 };
-const bed = new TestBed();
-let disk: SharedDisk | undefined;
-afterEach(async () => {
-	await bed.close();
-	await disk?.close();
-});
-
-async function openCluster() {
+async function openCluster({ onTestFinished }: TestContext) {
+	const bed = new TestBed();
 	const dir = bed.folder();
-	disk = new SharedDisk(dir);
+	const disk = new SharedDisk(dir);
+	onTestFinished(async () => {
+		await bed.close();
+		await disk.close();
+	});
 	const [compute, login] = [await disk.host("n1", "+2h"), await disk.host("login")];
 	const job = (index: number, exponent: number, options = ""): DaemonProcess => {
 		const line = `--port ${5_000 + index} --data-dir ${dir} --from ${exponent} --to ${exponent} --generate-every 0`;
@@ -34,11 +31,11 @@ async function openCluster() {
 		const run = bed.run([...line.split(" "), "--data-dir", dir], { ...login, env });
 		return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
 	};
-	return { dir, job, command };
+	return { bed, dir, job, command };
 }
 
-it("status names the tests of running, waiting and gone jobs", { ...skipFor(skipReason), ...LIMIT }, async () => {
-	const { dir, job, command } = await openCluster();
+it.concurrent("status names the tests of running, waiting and gone jobs", OPTIONS, async (context) => {
+	const { bed, dir, job, command } = await openCluster(context);
 	const begin = async (index: number, exponent: number): Promise<DaemonProcess> => {
 		const started = job(index, exponent, "--throttle 10 --prove-above 0");
 		const tests = join(dir, `node-${5_000 + index}`, "tests");
@@ -68,8 +65,8 @@ it("status names the tests of running, waiting and gone jobs", { ...skipFor(skip
 	expect(afterCrash).toMatch(/^1 .*node-5001 +no heartbeat from n1; job 1 is in the queue/s);
 });
 
-it("results has those of all folders once, and touches none", { ...skipFor(skipReason), ...LIMIT }, async () => {
-	const { dir, job, command } = await openCluster();
+it.concurrent("results has those of all folders once, and touches none", OPTIONS, async (context) => {
+	const { bed, dir, job, command } = await openCluster(context);
 	const running = job(1, 9_689);
 	await running.logged("range settled");
 	// The second job also gets the result of the first, and the third meets nobody.

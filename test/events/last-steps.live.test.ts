@@ -7,7 +7,7 @@ import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = lastStepsSkipReason();
 
-test.for([
+test.concurrent.for([
 	["kill", "work", /^unlink .*residue$|^(write|fsync) .*results\.json\.txt$|^rename .*worktodo/],
 	["kill", "run", /^(rename|link) .*proof$|^open .*runs\.jsonl$/],
 	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$|worktodo\.txt\.lck$/],

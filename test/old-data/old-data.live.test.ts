@@ -93,7 +93,7 @@ describe("databases of earlier versions", () => {
 	});
 });
 
-describe("nodes of earlier versions", () => {
+describe.concurrent("nodes of earlier versions", () => {
 	async function searchRange(
 		folder: string,
 		range: readonly [from: number, to: number],

@@ -3,14 +3,14 @@
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, expect, test } from "vitest";
+import { afterAll } from "vitest";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { MEMBER_LIMITS } from "../../../src/net/limits.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
-import { TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { DhtAttacker } from "../../helpers/dht-attacker.ts";
 import { until } from "../../helpers/until.ts";
@@ -24,11 +24,10 @@ const dht = await loadDht().catch(() => null);
 
 const port = await freePorts(4);
 const closeDht = dht === null ? undefined : await openDht({ package: dht, host: "127.0.0.1", port });
-const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
-
-const bed = new TestBed();
-afterEach(() => bed.close());
 afterAll(() => closeDht?.());
+
+/** The tests share the DHT, so each uses a network name of its own. */
+const joining = (network: string): string[] => ["--join", network, "--dht-bootstrap", `127.0.0.1:${port}`];
 
 /**
  * Hides the TCP port. Otherwise all nodes on this machine would connect over TCP as soon as they
@@ -40,10 +39,10 @@ async function linksOf(node: DaemonProcess): Promise<string[]> {
 	return (await node.state()).links.map(({ way }) => way).sort();
 }
 
-test(
+test.concurrent(
 	"nodes that use TCP, the DHT or both search together, and a base-protocol peer is served as usual",
 	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
-	async () => {
+	async ({ bed, expect }) => {
 		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "5"];
 		const [folders, ports] = [
 			[bed.folder(), bed.folder(), bed.folder()],
@@ -55,8 +54,8 @@ test(
 			});
 		const starts = [
 			start(0, []),
-			start(1, [...joining, "--peers", String(ports[0])]),
-			start(2, [...joining, "--advertise", DEAD_ADDRESS]),
+			start(1, [...joining("mixed"), "--peers", String(ports[0])]),
+			start(2, [...joining("mixed"), "--advertise", DEAD_ADDRESS]),
 		] as const;
 		const [plain, both, swarm] = await Promise.all(starts);
 		const base = await bed.peer({ port: ports[1]! }, 7_000);
@@ -103,24 +102,24 @@ test(
 	},
 );
 
-test(
+test.concurrent(
 	"a private network's node sends no message to a peer without the network key, and no peer can use another's id",
 	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
-	async () => {
+	async ({ bed, expect }) => {
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
-		const members = [...joining, "--network-key", networkKey];
+		const members = [...joining("private"), "--network-key", networkKey];
 		const otherKey = join(bed.folder(), "other.key");
 		writeFileSync(otherKey, formatNetworkKey(randomBytes(32)));
 		const [closed, friend, open] = await Promise.all([
 			bed.node(members),
 			bed.node([...members, "--quiet"]),
-			bed.node(joining),
+			bed.node(joining("private")),
 		]);
 		await until("the two that share a key are linked", async () => (await linksOf(friend)).length === 1, TIMEOUT_MS);
 		// This node is started last. When it reports that it found no other node, the others would have
 		// reported that as well.
-		const lonely = await bed.node([...joining, "--network-key", otherKey]);
+		const lonely = await bed.node([...joining("private"), "--network-key", otherKey]);
 		const attacker = new DhtAttacker(dht!, port);
 		const forged = { msg_type: "PING", msg_id: 1, msg_forwarder: 7_000, msg_originator: 7_000, ttl: 0, data: null };
 		const line = `${JSON.stringify(forged)}\n`;
@@ -149,11 +148,11 @@ test(
 	},
 );
 
-test(
+test.concurrent(
 	"a node logs once that the DHT is unreachable, and once that it has reached it",
 	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
-	async () => {
-		const later = await freePorts();
+	async ({ bed, expect }) => {
+		const later = await freePorts(4);
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
 		await node.logged("table unreachable", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("the DHT is not responding")]);
@@ -175,9 +174,14 @@ const WITHOUT_PACKAGE = `data:text/javascript,${encodeURIComponent(`
 		},
 	});`)}`;
 
-test("without the optional package a node runs normally, and --join explains what to install", async () => {
+test.concurrent("without the optional package a node runs normally, and --join explains what to install", async ({
+	bed,
+	expect,
+}) => {
 	const program = [process.execPath, "--import", WITHOUT_PACKAGE, CLI] as const;
-	const lonely = bed.run([...joining, "--data-dir", bed.folder(), "--port", String(await freePorts())], { program });
+	const lonely = bed.run([...joining("lab"), "--data-dir", bed.folder(), "--port", String(await freePorts())], {
+		program,
+	});
 	const [ended] = await Promise.all([lonely.ended, bed.node([], { program })]);
 	expect(ended).toEqual({ code: 1, signal: null });
 	expect(lonely.stderr).toMatch(

@@ -4,12 +4,13 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect } from "vitest";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { descendants } from "../../helpers/process-tree.ts";
-import { TestBed } from "../../helpers/test-bed.ts";
+import type { TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
 import { until } from "../../helpers/until.ts";
 import { skipIf } from "../../helpers/skip.ts";
 
@@ -24,11 +25,9 @@ const STATES = {
 /** Primes whose tests take long enough to be interrupted: under a throttle, and without one. */
 const [SHORT, LONG] = [216_091, 1_257_787];
 
-const bed = new TestBed();
-let folder = "";
-
-beforeEach(() => {
-	folder = bed.folder();
+/** Creates the folder from which one test submits its jobs, and the functions that act on it. */
+function openCluster(bed: TestBed) {
+	const folder = bed.folder();
 	mkdirSync(join(folder, "bin"));
 	install("gimps-node", `exec "${process.execPath}" "${CLI}" "$@"`);
 	// Slurm's signal to the whole job may come at any time, and then reaches scontrol too.
@@ -36,58 +35,59 @@ beforeEach(() => {
 		"scontrol",
 		'kill -TERM $$; if [ "$1" = requeue ]; then shift; echo "$*" >>requeued; else echo "$JOB_STATE"; fi',
 	);
-});
-afterEach(() => bed.close());
 
-function install(name: string, script: string): void {
-	writeFileSync(join(folder, "bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-}
+	function install(name: string, script: string): void {
+		writeFileSync(join(folder, "bin", name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+	}
 
-function submit(args: readonly string[], variables: Readonly<Record<string, string>> = {}): DaemonProcess {
-	const env = {
-		PATH: `${join(folder, "bin")}:${process.env["PATH"]}`,
-		SLURM_JOB_ID: "70",
-		SLURM_ARRAY_JOB_ID: "70",
-		SLURM_ARRAY_TASK_ID: "3",
-		SLURM_CPUS_ON_NODE: "1",
-		JOB_STATE: STATES.warned,
-		...FAST_TIMERS,
-		...variables,
-	};
-	return bed.run(args, { program: ["bash", SCRIPT], cwd: folder, env, tied: false });
-}
+	function submit(args: readonly string[], variables: Readonly<Record<string, string>> = {}): DaemonProcess {
+		const env = {
+			PATH: `${join(folder, "bin")}:${process.env["PATH"]}`,
+			SLURM_JOB_ID: "70",
+			SLURM_ARRAY_JOB_ID: "70",
+			SLURM_ARRAY_TASK_ID: "3",
+			SLURM_CPUS_ON_NODE: "1",
+			JOB_STATE: STATES.warned,
+			...FAST_TIMERS,
+			...variables,
+		};
+		return bed.run(args, { program: ["bash", SCRIPT], cwd: folder, env, tied: false });
+	}
 
-function invite(exponent: number): void {
-	const range = ["--from", String(exponent), "--to", String(exponent)];
-	const invited = spawnSync(process.execPath, [CLI, "invite", "club.txt", ...range, "--peers", "127.0.0.1:1"], {
-		cwd: folder,
-	});
-	expect(invited.status).toBe(0);
-}
+	function invite(exponent: number): void {
+		const range = ["--from", String(exponent), "--to", String(exponent)];
+		const invited = spawnSync(process.execPath, [CLI, "invite", "club.txt", ...range, "--peers", "127.0.0.1:1"], {
+			cwd: folder,
+		});
+		expect(invited.status).toBe(0);
+	}
 
-/** Runs a command as on the login host, and returns its exit code and its output. */
-async function command(line: string): Promise<string> {
-	const env = { PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
-	const run = bed.run(line.split(" "), { cwd: folder, env });
-	return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
-}
+	/** Runs a command as on the login host, and returns its exit code and its output. */
+	async function command(line: string): Promise<string> {
+		const env = { PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
+		const run = bed.run(line.split(" "), { cwd: folder, env });
+		return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
+	}
 
-function setQueue(...indexes: readonly number[]): void {
-	install("squeue", indexes.map((index) => `echo '70|${index}|${folder}'`).join("\n"));
-}
+	function setQueue(...indexes: readonly number[]): void {
+		install("squeue", indexes.map((index) => `echo '70|${index}|${folder}'`).join("\n"));
+	}
 
-function requeued(): string[] {
-	const file = join(folder, "requeued");
-	return existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
+	function requeued(): string[] {
+		const file = join(folder, "requeued");
+		return existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
+	}
+
+	async function savedShare(dataDir: string): Promise<number> {
+		return Math.max(0, ...(await savedTests(join(folder, dataDir, "tests"))).map(({ done }) => done));
+	}
+
+	return { folder, install, submit, invite, command, setQueue, requeued, savedShare };
 }
 
 /** At a preemption, at the time limit and for scancel, Slurm sends SIGTERM to every process of a job. */
 function terminateAll(job: DaemonProcess): void {
 	for (const pid of [job.pid, ...descendants(job.pid)]) process.kill(pid, "SIGTERM");
-}
-
-async function savedShare(dataDir: string): Promise<number> {
-	return Math.max(0, ...(await savedTests(join(folder, dataDir, "tests"))).map(({ done }) => done));
 }
 
 /** Resolves with the first iteration that the node reports of its Lucas-Lehmer test. */
@@ -98,8 +98,9 @@ function untilTesting(node: DaemonProcess): Promise<number> {
 	});
 }
 
-describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), () => {
-	test("keeps the folder, key and name of an index, and requeues it before its time limit", async () => {
+describe.concurrent("the job script", skipIf(process.platform !== "linux", "needs Linux"), () => {
+	test("keeps the folder, key and name of an index, and requeues it before its time limit", async ({ bed }) => {
+		const { folder, submit, invite, requeued, savedShare } = openCluster(bed);
 		invite(SHORT);
 		const args = ["join", "club.txt", "--kind", "ll", "--http", "0", "--throttle", "20"];
 		const first = await submit(args).listening();
@@ -126,7 +127,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(readdirSync(join(folder, "gimps-data"))).toEqual(["node-3"]);
 	});
 
-	test("ends for good when the range is done, or when the program fails", async () => {
+	test("ends for good when the range is done, or when the program fails", async ({ bed }) => {
+		const { submit, invite, requeued } = openCluster(bed);
 		invite(9_689);
 		const job = submit(["join", "club.txt"]);
 		expect((await job.ended).code).toBe(0);
@@ -135,7 +137,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(requeued()).toEqual([]);
 	});
 
-	test("requeues `work` after a preemption, and leaves no pause for the next job", async () => {
+	test("requeues `work` after a preemption, and leaves no pause for the next job", async ({ bed }) => {
+		const { folder, submit, requeued, savedShare } = openCluster(bed);
 		mkdirSync(join(folder, "work-3"));
 		writeFileSync(join(folder, "work-3/worktodo.txt"), `Test=${LONG},70,1\n`);
 		const status = (): string => readFileSync(join(folder, "work-3/gimps-data/status.json"), "utf8");
@@ -157,7 +160,10 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(requeued()).toEqual(["70_3", "70_3"]);
 	});
 
-	test("pause, resume and status reach an array of `work` in the queue, also before its first start", async () => {
+	test("pause, resume and status reach an array of `work` in the queue, also before its first start", async ({
+		bed,
+	}) => {
+		const { folder, submit, command, setQueue } = openCluster(bed);
 		await submit(["work"]).ended;
 		setQueue(3, 4);
 		expect(await command("pause")).toMatch(/^0 work-3: job 3 is in the queue.*\nwork-4: job 4 is in the queue.*\n$/);
@@ -172,7 +178,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		}
 	});
 
-	test("pause and leave reach an array of which no job has started, or say that they do not", async () => {
+	test("pause and leave reach an array of which no job has started, or say that they do not", async ({ bed }) => {
+		const { folder, install, submit, invite, command } = openCluster(bed);
 		invite(9_689);
 		const queue = [
 			`70|3|${folder}\t${SCRIPT} join club.txt`,
@@ -191,14 +198,16 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		await until("it pauses", () => work.stderr.includes("paus"));
 	});
 
-	test("asks a busy controller again, and undoes no scancel if it cannot learn its state", async () => {
+	test("asks a busy controller again, and undoes no scancel if it cannot learn its state", async ({ bed }) => {
+		const { install, submit, requeued } = openCluster(bed);
 		install("gimps-node", "kill -USR1 $PPID; exec sleep 100");
 		install("scontrol", '[ "$1" = requeue ] && ! mkdir asked && shift && echo "$*" >>requeued');
 		expect((await submit(["work"]).ended).code).toBe(0);
 		expect(requeued()).toEqual(["incomplete 70_3"]);
 	});
 
-	test("says at its start if its host has no scontrol", async () => {
+	test("says at its start if its host has no scontrol", async ({ bed }) => {
+		const { folder, install, submit } = openCluster(bed);
 		rmSync(join(folder, "bin/scontrol"));
 		for (const name of ["bash", "date", "hostname"]) install(name, `exec /bin/${name} "$@"`);
 		const job = submit(["join", "--help"], { PATH: join(folder, "bin") });
@@ -206,7 +215,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(job.stderr).toContain("scontrol is not on the PATH");
 	});
 
-	test("another job takes over the test of a cancelled job, but not of a queued one", async () => {
+	test("another job takes over the test of a cancelled job, but not of a queued one", async ({ bed }) => {
+		const { folder, submit, invite, command, setQueue, savedShare } = openCluster(bed);
 		// The heir finishes this test, so the prime is a small one.
 		const exponent = 86_243;
 		invite(exponent);
@@ -230,7 +240,10 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(heir.stdout).not.toContain("from the beginning");
 	});
 
-	test("the always-on member does not end with the range, but leaves if it is told so in the queue", async () => {
+	test("the always-on member does not end with the range, but leaves if it is told so in the queue", async ({
+		bed,
+	}) => {
+		const { submit, invite, command, setQueue } = openCluster(bed);
 		invite(9_689);
 		await submit(["join", "club.txt"]).ended;
 		const member = await submit(["join", "club.txt", "--workers=0", "--http", "0"]).listening();
@@ -251,7 +264,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 			{ SLURM_GPUS_ON_NODE: "2", SLURM_CPUS_ON_NODE: "6" },
 			"join|c|--program|prpll -device 0|--program|prpll -device 1|--cores|4",
 		],
-	] as const)("turns %j with %j into %s", async ([args, variables, expected]) => {
+	] as const)("turns %j with %j into %s", async ([args, variables, expected], { bed }) => {
+		const { install, submit } = openCluster(bed);
 		install("gimps-node", 'IFS="|"; echo "$*"');
 		const job = submit(args, variables);
 		await job.ended;
@@ -262,7 +276,8 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		[[], {}, "give a command"],
 		[["join", "c"], { SLURM_ARRAY_TASK_ID: "" }, "submit it with sbatch"],
 		[["join", "c", "--program", "prpll -device {card}"], {}, "no card"],
-	] as const)("refuses %j with %j", async ([args, variables, reason]) => {
+	] as const)("refuses %j with %j", async ([args, variables, reason], { bed }) => {
+		const { submit } = openCluster(bed);
 		const job = submit(args, variables);
 		expect((await job.ended).code).toBe(2);
 		expect(job.stderr).toContain(reason);
