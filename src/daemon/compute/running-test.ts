@@ -1,6 +1,6 @@
 // Follows the progress of a test on the engine, and describes it for GET /state.
 import { EstimateCheck } from "../../common/remaining-time.ts";
-import type { OverallProgress, Stage, TestOptions, TestProgress } from "../../engine/engine.ts";
+import type { OverallProgress, TestOptions, TestProgress } from "../../engine/engine.ts";
 import type { TestingState } from "../../status/observations.ts";
 
 export interface RunningTest {
@@ -29,6 +29,12 @@ function secondsLeftIn({ iteration, iterations, msPerIteration }: TestProgress):
 	return ((iterations - iteration) * msPerIteration) / 1_000;
 }
 
+/** Verifying the test's own proof belongs to the step "proof". "confirmation" is the second run that a prime needs. */
+function stageOf({ kind, isConfirmation }: TestProgress): Pick<OverallProgress, "stage" | "step"> {
+	if (kind === "verify" || kind === "cert") return { stage: "PRP", step: "proof" };
+	return { stage: isConfirmation === true ? "confirmation" : kind };
+}
+
 /** Describes a running test for GET /state. Returns null before the engine's first report. */
 export function testingState(
 	{ exponent, stageProgress, overallProgress, estimateCheck }: RunningTest,
@@ -44,10 +50,8 @@ export function testingState(
 	};
 	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : secondsLeftIn(stageProgress);
 	// Tests of small exponents report no overall progress, so it is derived from the progress of the current stage.
-	// "confirmation" is the second run that a prime needs.
-	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
 	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
-		stage,
+		...stageOf(stageProgress!),
 		done: iteration / iterations,
 		secondsToGo: eta,
 	};
