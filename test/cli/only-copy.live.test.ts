@@ -88,7 +88,10 @@ test.concurrent("the last member of a club is told that it keeps the results of 
 		.poll(async () => (await anna.state()).club!.members[1]!.machines)
 		.toEqual([{ activity: "silent", count: 1 }]);
 
-	expect(await run("leave")).toMatch(/may have the last copy of \d results .* and \d proofs? \(M97.*\nkeep .* --all/);
+	// Anna knows only that Dan is silent, so she must not say that he has left.
+	expect(await run("leave")).toMatch(
+		/warning: this node may have the last copy of \d results .* and \d proofs? \(M97.*\nkeep .* --all/,
+	);
 	expect(await anna.logged("only copy")).toMatchObject({ proofs });
 	expect(await anna.ended).toEqual({ code: 0, signal: null });
 

@@ -114,7 +114,7 @@ export class Membership {
 		const own = undelivered === null ? [allClear] : [`warning: no peer is known to have ${undelivered.what}`, outlook];
 		const kept = await this.#soleCopies.findOfClub(this.#club.invitedMachines());
 		if (kept === null) return own;
-		const warning = `warning: other members have left, so this node may have the last copy of ${kept.what}`;
+		const warning = `warning: this node may have the last copy of ${kept.what}: no remaining member is known to have one`;
 		return [...own, warning, this.#soleCopies.clubRemedy];
 	}
 

@@ -64,8 +64,8 @@ export class SoleCopies {
 	}
 
 	/**
-	 * Returns the unexported results and proofs, from any member, that would be lost with this node because the other
-	 * members with a copy have left or are leaving. Returns null if there are none.
+	 * Returns the unexported results and proofs, from any member, that no remaining member is known to have, or null.
+	 * A member counts as having a proof once it has published the result, which it does after verifying the proof.
 	 */
 	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
 		const { now, core, proofs } = this.#node;
