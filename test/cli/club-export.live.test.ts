@@ -164,9 +164,14 @@ test("only what is verified is exported, each result once, and never under a wro
 		[10_061, "O", JSON.stringify(cardLine)],
 	]);
 	const cleo = new JournalMaker().batch([[9_419, "F", "18839"], ...honest.records, [11, "K", 11, "0 1"]]);
+	const dan = new JournalMaker().batch([
+		[3, "N", "Dan"],
+		[10_007, "L", "00000000000000CD", 5],
+		[10_061, "L", "0000000000000000", 5],
+	]);
 	const database = await openNodeDatabase({ folder: node, onReport: unexpected });
 	openIdentity({ folder: node, onReport: unexpected });
-	await database.write({ batches: [ben, cleo] });
+	await database.write({ batches: [ben, cleo, dan] });
 	await database.close();
 
 	const report = await exportTo(out, dataDir, "--all");
@@ -186,6 +191,8 @@ test("only what is verified is exported, each result once, and never under a wro
 	for (const line of [
 		/1 factor from Ben \(M9421\): the factor does not divide/,
 		/1 test from Ben \(M9689 as a prime\): a test without a proof/,
+		/1 test from Dan \(M10007\): the export already has another test with the same outcome/,
+		/1 test from Dan \(M10061 as a prime\): a test without a proof/,
 		/2 tests from Ben \(M10009, M10037\): the proof is invalid/,
 		/1 test from Ben \(M10039\): the proof file is damaged/,
 		/2 tests from Ben \(M10067, M105019\): the journal does not record which program/,

@@ -18,7 +18,7 @@ import type { StoredResult, StoredResults } from "./stored-results.ts";
 const UNKNOWN_PROGRAM_FOLDER = "unknown-program";
 const MAX_NAMED_EXPONENTS = 10;
 
-type Reason = ProofProblem | "false-factor" | "factored" | "no-proof" | "unknown-program";
+type Reason = ProofProblem | "false-factor" | "factored" | "no-proof" | "repeated" | "unknown-program";
 
 interface Dependencies {
 	readonly folder: ExportFolder;
@@ -61,14 +61,18 @@ export class MembersExport {
 	report(): void {
 		const { folder, log } = this.#dependencies;
 		const leftOut = [...this.#leftOut].filter(([{ record }]) => !folder.has(record));
-		for (const [reason, entries] of Map.groupBy(leftOut, ([, each]) => each)) {
+		const { own, others, listedFactors } = this.#stored;
+		const exported = new Set([...own, ...others].filter(({ record }) => folder.has(record)).map(describeOutcome));
+		const byReason = Map.groupBy(leftOut, ([result, reason]): Reason =>
+			reason === "no-proof" && exported.has(describeOutcome(result)) ? "repeated" : reason,
+		);
+		for (const [reason, entries] of byReason) {
 			const results = entries.map(([result]) => result);
 			for (const [member, ofMember] of Map.groupBy(results, (result) => result.member)) {
 				const count = plural(ofMember.length, reason === "false-factor" ? "factor" : "test");
 				log(sanitize(`skipped ${count} from ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
 			}
 		}
-		const { listedFactors } = this.#stored;
 		if (listedFactors > 0) log(`skipped ${plural(listedFactors, "factor")} from imported lists: no member found them`);
 	}
 
@@ -95,6 +99,8 @@ export class MembersExport {
 			"false-factor": "the factor does not divide the number",
 			factored: "a factor is known",
 			"no-proof": "a test without a proof cannot be verified here; the member who ran it can export it",
+			repeated:
+				"the export already has another test with the same outcome, and a test without a proof cannot be verified here",
 			"no-node": "the proof is not on this machine; start the node and try again to fetch it from peers",
 			missing:
 				"the proof is not on this machine, and no connected member has sent it; try again when more members are online",
@@ -145,9 +151,13 @@ function mayBeByOtherProgram({ record, proof }: StoredResult): boolean {
 	return KINDS.some((kind) => !kind.usesCard && record.exponent >= kind.minExponent && proof.power >= kind.minPower);
 }
 
+function describeOutcome({ record }: StoredResult): string {
+	return `M${record.exponent}${claimsPrime(record) ? " as a prime" : ""}`;
+}
+
 /** Lists the exponents of the first few results for a message, and marks claimed primes. */
 function listExponents(results: readonly StoredResult[]): string {
-	const names = results.map(({ record }) => `M${record.exponent}${claimsPrime(record) ? " as a prime" : ""}`);
+	const names = results.map(describeOutcome);
 	const more = names.length - MAX_NAMED_EXPONENTS;
 	return names.slice(0, MAX_NAMED_EXPONENTS).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
