@@ -3,7 +3,6 @@
 import { PlainPeer } from "../helpers/plain-peer.ts";
 import { PRIMES } from "./arithmetic.ts";
 import type { Machine } from "./machine.ts";
-import { headsOf } from "./promises.ts";
 import type { Site } from "./site.ts";
 
 /** Each node tests a prime this small itself, so there are no witnesses. */
@@ -49,12 +48,18 @@ export async function checkNewcomer(site: Site): Promise<void> {
 	const { newcomer } = site;
 	const founder = site.nodes[0]!;
 	const { biggest_prime: exponent, biggest_prime_sender: finder } = (await founder.state())!;
-	const heads = headsOf(founder);
+	// The members may sign further batches while the newcomer starts.
+	const batches = batchesOf(founder);
 	await newcomer.build();
 	await newcomer.start();
 	await expectLargest(site, [newcomer], exponent, finder);
-	await site.expect("the newcomer has all results", () => new Set(headsOf(newcomer)).isSupersetOf(new Set(heads)));
+	await site.expect("the newcomer has all results", () => batchesOf(newcomer).isSupersetOf(batches));
 	await newcomer.stop();
+}
+
+/** The signatures of all batches in the node's database. */
+function batchesOf(node: Machine): Set<string> {
+	return new Set(node.query<{ sig: string }>("SELECT sig FROM pages").map(({ sig }) => sig));
 }
 
 /** Plain peers announce the same prime to different nodes. The lowest id is neither first nor last. */

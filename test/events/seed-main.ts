@@ -67,7 +67,9 @@ if (site.faults.length > 0) {
 		writeFileSync(join(node.home, "state.json"), JSON.stringify((await node.state()) ?? null));
 	}
 	// The disks disappear with the namespaces.
-	for (const { mountPoint, home } of site.machines) shell(`cp -a ${mountPoint} ${home}/copy-of-disk || true`);
+	for (const { mountPoint, home } of [...site.machines, site.newcomer]) {
+		shell(`cp -a ${mountPoint} ${home}/copy-of-disk || true`);
+	}
 }
 writeFileSync(join(folder, "outcome.json"), JSON.stringify({ faults: site.faults, results }));
 process.exit();
