@@ -22,6 +22,8 @@ const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[]
 /** Nearly every event can interrupt a test, or leave the nodes with different ranges for a while. */
 const HARMLESS = /its stored residues are right/;
 const HARMLESS_IN_CLUB = /club moved on|members idle/;
+/** The range of the mode "long" spans the limit of an FFT length, where a rare rollback needs no event. */
+const EXPECTED_ROUND_OFF = /round-off .* is not counted as an error/;
 
 /** The facts that all nodes must state alike, in GET /state and in `status`. */
 function accountOf(state: NodeState): Record<string, unknown> {
@@ -85,7 +87,7 @@ function findersOf(site: Site, exponent: unknown): number[] {
 }
 
 /** The last batch of each journal in the node's database. */
-export function headsOf(node: Machine): string[] {
+function headsOf(node: Machine): string[] {
 	const sql =
 		"SELECT substr(key, 1, 8) || ' ' || seq || ' ' || substr(hash, 1, 8) AS head FROM journals WHERE seq > 0 ORDER BY key";
 	return node.query<{ head: string }>(sql).map(({ head }) => head);
@@ -170,7 +172,8 @@ export function checkWarnings(site: Site): void {
 		if (stray !== undefined) site.fault(`${node.name} prints: ${stray}`);
 		const hasCause = (text: string): boolean =>
 			CAUSES.some(([pattern, events]) => pattern.test(text) && events.some((name) => node.history.has(name)));
-		const isHarmless = (text: string): boolean => HARMLESS.test(text) || (site.isClub && HARMLESS_IN_CLUB.test(text));
+		const isHarmless = (text: string): boolean =>
+			HARMLESS.test(text) || EXPECTED_ROUND_OFF.test(text) || (site.isClub && HARMLESS_IN_CLUB.test(text));
 		const warnings = node.log.filter((line) => line.level !== "info" && !isHarmless(JSON.stringify(line)));
 		const unfounded = warnings.filter((line) => !hasCause(JSON.stringify(line)));
 		for (const [first] of Map.groupBy(unfounded, ({ msg }) => msg).values()) {
