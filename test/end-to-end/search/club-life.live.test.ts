@@ -5,11 +5,10 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { hasSmallFactor, isPrime } from "../../../src/search/exponents.ts";
 import { runGimpsNode } from "../../cli/gimps-node.ts";
-import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
 
-/** The exponents of a member who has vanished are free when its lease has ended, which can take a minute. */
+/** The exponents of a member who has vanished are free when its lease has ended, after a minute. */
 const PATIENT = { timeout: 400_000, interval: 1_000 };
 const FIRST = { from: 9_660, to: 9_730, prime: 9_689 };
 const SECOND = { from: 21_500, to: 21_800, prime: 21_701 };
@@ -46,8 +45,18 @@ class Member {
 	async join(invitation: string, workers: number, ...options: readonly string[]): Promise<void> {
 		await this.node?.end("SIGTERM");
 		const own = ["--port", `${this.#port}`, "--data-dir", this.dataDir, "--name", this.name, "--workers", `${workers}`];
-		const common = ["--prove-above=0", "--stale-after=600", "--ping-every", "5", "--evict-every", "5"];
-		this.node = await bed.node(["join", invitation, ...own, ...common, ...options], { env: FAST_TIMERS });
+		this.node = await bed.node([
+			"join",
+			invitation,
+			...own,
+			"--prove-above=0",
+			"--stale-after=600",
+			"--ping-every",
+			"5",
+			"--evict-every",
+			"5",
+			...options,
+		]);
 		await this.node.logged("node started");
 	}
 
