@@ -191,7 +191,7 @@ test("only what is verified is exported, each result once, and never under a wro
 	for (const line of [
 		/1 factor from Ben \(M9421\): the factor does not divide/,
 		/1 test from Ben \(M9689 as a prime\): a test without a proof/,
-		/1 test from Dan \(M10007\): the export already has another test with the same outcome/,
+		/1 test from Dan \(M10007\): the export already has another test of the same exponent/,
 		/1 test from Dan \(M10061 as a prime\): a test without a proof/,
 		/2 tests from Ben \(M10009, M10037\): the proof is invalid/,
 		/1 test from Ben \(M10039\): the proof file is damaged/,

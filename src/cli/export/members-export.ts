@@ -100,7 +100,7 @@ export class MembersExport {
 			factored: "a factor is known",
 			"no-proof": "a test without a proof cannot be verified here; the member who ran it can export it",
 			repeated:
-				"the export already has another test with the same outcome, and a test without a proof cannot be verified here",
+				"the export already has another test of the same exponent, and a test without a proof cannot be verified here",
 			"no-node": "the proof is not on this machine; start the node and try again to fetch it from peers",
 			missing:
 				"the proof is not on this machine, and no connected member has sent it; try again when more members are online",
