@@ -19,6 +19,11 @@ export function descendants(pid: number): number[] {
 	return found;
 }
 
+/** Sends the signal to each process in order, and skips those that have ended since they were listed. */
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+	for (const pid of pids) attempt(() => process.kill(pid, signal), false);
+}
+
 /** Whether a process is running. A zombie process, which waits only for its parent, is not. */
 export function isAlive(pid: number): boolean {
 	const found = stat(pid);
@@ -31,15 +36,14 @@ export function isAlive(pid: number): boolean {
  */
 export async function suspend(pid: number): Promise<() => void> {
 	const stopped = new Set<number>();
-	const send = (each: number, signal: NodeJS.Signals): boolean => attempt(() => process.kill(each, signal), false);
 	// Parents go first, and the list is read again, since each may start a child until it has stopped.
 	for (let next: number | undefined = pid; next !== undefined; next = descendants(pid).find((id) => !stopped.has(id))) {
 		const each = next;
-		send(each, "SIGSTOP");
+		signalAll([each], "SIGSTOP");
 		await until(`process ${each} has stopped`, () => !hasRunningThread(each));
 		stopped.add(each);
 	}
-	return () => [...stopped].toReversed().forEach((each) => send(each, "SIGCONT"));
+	return () => signalAll([...stopped].toReversed(), "SIGCONT");
 }
 
 function hasRunningThread(pid: number): boolean {

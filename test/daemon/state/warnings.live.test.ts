@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { descendants, HAS_PROC } from "../../helpers/process-tree.ts";
+import { descendants, HAS_PROC, signalAll } from "../../helpers/process-tree.ts";
 import { FAKETIME } from "../../helpers/shared-disk.ts";
 import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -107,7 +107,7 @@ it("shows a failed save, as does the answer to pause, whatever the engine report
 	const before = await squarings();
 	await command(node, "resume");
 	await until("it squares again", async () => (await squarings()) > before);
-	for (const pid of descendants(node.pid)) process.kill(pid, "SIGKILL");
+	signalAll(descendants(node.pid), "SIGKILL");
 	await node.logged("engine", { kind: "process-died" });
 	expect(await command(node, "status")).toContain("A save failed within the last hour: M216091: cannot save");
 });
@@ -141,7 +141,7 @@ it("says that a test gets no processor time, but not during a pause", async ({ s
 	const { node, advance } = await nodeWithClock(SLOW_TEST);
 	await until("it has begun", async () => readdirSync(join(await folderOf(node), "tests")).length > 0);
 	const computing = descendants(node.pid);
-	for (const pid of computing) process.kill(pid, "SIGSTOP");
+	signalAll(computing, "SIGSTOP");
 	try {
 		await until("it warns", async () => {
 			advance(10);
@@ -150,6 +150,6 @@ it("says that a test gets no processor time, but not during a pause", async ({ s
 		writeFileSync(join(await folderOf(node), "paused"), "");
 		await untilCalm(node);
 	} finally {
-		for (const pid of computing) process.kill(pid, "SIGCONT");
+		signalAll(computing, "SIGCONT");
 	}
 });

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
+import { descendants, HAS_PROC, isAlive, signalAll } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 import { skipIf } from "../../helpers/skip.ts";
 
@@ -78,7 +78,7 @@ describe("a node", () => {
 		skip(process.platform === "win32", "needs Unix");
 		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
-		for (const pid of [node.pid, ...children(node)]) process.kill(pid, "SIGUSR1");
+		signalAll([node.pid, ...children(node)], "SIGUSR1");
 		await node.post("sleep");
 		await node.logged("node asleep");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });

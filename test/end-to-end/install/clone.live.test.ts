@@ -16,12 +16,11 @@ import { dirname, join } from "node:path";
 import { transformSync } from "rolldown/utils";
 import { afterEach, expect, test } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
-import { attempt } from "../../../src/common/attempt.ts";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
+import { descendants, HAS_PROC, isAlive, signalAll } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
 
@@ -132,7 +131,7 @@ test.for([...Object.keys(USER_SCRIPTS).map((name) => `npm run --silent ${name}`)
 		await until("a node listens", () => script.stdout.includes('"msg":"listening"'));
 		// Unlike npm, `node --run` passes no signal on, so the cluster itself is stopped.
 		const pids = descendants(script.pid);
-		for (const pid of pids) attempt(() => process.kill(pid, "SIGTERM"), false);
+		signalAll(pids, "SIGTERM");
 		await script.end("SIGTERM");
 		await until("no process is left", () => !pids.some(isAlive));
 	},

@@ -7,7 +7,7 @@ import { type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from "../../helpers/nat-lab.ts";
 import { HttpClient, type NetworkLab } from "../../helpers/network-lab.ts";
-import { descendants } from "../../helpers/process-tree.ts";
+import { descendants, signalAll } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
@@ -85,7 +85,7 @@ test(
 			const links = (await state()).links.filter(({ address }) => address.startsWith("udp:10.77.0.2"));
 			return links.length > 0 && links.map(({ peer }) => peer);
 		});
-		for (const pid of descendants(dht.pid)) process.kill(pid, "SIGKILL");
+		signalAll(descendants(dht.pid), "SIGKILL");
 		await dht.ended;
 		const killedAt = Date.now() / 1_000;
 		await until("messages from the other home still arrive long after that", async () => {

@@ -10,7 +10,7 @@ import { type DaemonProcess, CLI, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { natSkipReason, PUBLIC_ADDRESS, openNatLab } from "../../helpers/nat-lab.ts";
 import type { NetworkLab } from "../../helpers/network-lab.ts";
-import { descendants } from "../../helpers/process-tree.ts";
+import { descendants, signalAll } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
@@ -68,7 +68,7 @@ test(
 		}
 		expect(new Set(nodes.flatMap(links))).toEqual(new Set(["relayed"]));
 
-		for (const pid of descendants(dht.pid)) process.kill(pid, "SIGKILL");
+		signalAll(descendants(dht.pid), "SIGKILL");
 		await Promise.all(nodes.map((node) => node.logged("link closed", { reason: "stale" })));
 		const before = nodes.map((node) => links(node).length);
 		await openDht(...dhtCommand);

@@ -8,7 +8,7 @@ import { describe, expect } from "vitest";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
-import { descendants } from "../../helpers/process-tree.ts";
+import { descendants, signalAll } from "../../helpers/process-tree.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
 import { test } from "../../helpers/test-with-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -87,7 +87,7 @@ function openCluster(bed: TestBed) {
 
 /** At a preemption, at the time limit and for scancel, Slurm sends SIGTERM to every process of a job. */
 function terminateAll(job: DaemonProcess): void {
-	for (const pid of [job.pid, ...descendants(job.pid)]) process.kill(pid, "SIGTERM");
+	signalAll([job.pid, ...descendants(job.pid)], "SIGTERM");
 }
 
 /** Resolves with the first iteration that the node reports of its Lucas-Lehmer test. */
