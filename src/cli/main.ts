@@ -2,6 +2,7 @@
 // into one-line messages. Results, logs and the help go to stdout; progress and errors go to stderr. Exit codes: 0
 // done, 1 failed, 2 wrong usage, 130 interrupted before a result.
 import type { Argv } from "yargs";
+import { UserError } from "../common/user-error.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
 import { IN_CLUSTER_VARIABLE, NODE_OPTIONS } from "../options/options.ts";
@@ -22,15 +23,6 @@ const MAX_HELP_COLUMNS = 110;
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 const HELP_OPTIONS = ["--help", "-h"];
-/** The names of errors whose messages are written for users. They are printed without a stack trace. */
-const USER_ERRORS = [
-	"CommandError",
-	"EngineError",
-	"StorageError",
-	"MissingPackageError",
-	"NoFreePortsError",
-	"RespondFileError",
-];
 
 installProcessHandlers();
 if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();
@@ -103,7 +95,7 @@ try {
 	if (!(error instanceof Error)) throw error;
 	const isUsageError = error instanceof UsageError || error.name === "YError";
 	const isFileError = "syscall" in error && "path" in error;
-	if (!(isUsageError || isFileError || USER_ERRORS.includes(error.name))) throw error;
+	if (!(isUsageError || isFileError || error instanceof UserError)) throw error;
 	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)
 		.replaceAll(/\p{Cc}+/gu, " ")

@@ -44,6 +44,8 @@ export type LinkQuality = { readonly kind: "useful" } | { readonly kind: "answer
 
 // Reasons why a connection fails. They are public, as values of the log field `reason`.
 export const PEER_IS_FULL = "the peer is full";
+export const TOO_MANY_LINKS = "too many links";
+export const CLOSED_BY_PEER = "closed by the peer";
 export const OTHER_KEY = "another network key";
 export const PEER_HAS_NO_KEY = "no network key there";
 export const ONLY_PEER_HAS_KEY = "the peer has a network key, this node has none";

@@ -50,7 +50,8 @@ export interface WatchedNode {
 /**
  * An event of one node in the merged stream. The events and their values:
  * - added {}: the node was added to the list
- * - reach {reachable, reason}: the node has begun or ceased to answer, or fails for a new reason
+ * - reach {reachable, reason, locked}: the node has begun or ceased to answer, or fails for a new reason. `locked` is
+ *   set if it refuses the password
  * - state {state, behind}: its new state, and the seconds by which its clock is behind ours
  * - message {boot, sequence, entries}: new entries of its message log. `boot` changes with each
  *   start of the node; `sequence` numbers the last entry
@@ -179,6 +180,7 @@ export class WatchedNodes {
 		while (!stop.aborted) {
 			const connection = new AbortController();
 			const silenceTimer = new SilenceTimer(MAX_SILENCE_MS, () => connection.abort());
+			let isLocked = false;
 			try {
 				const headers = {
 					accept: "text/event-stream",
@@ -188,6 +190,7 @@ export class WatchedNodes {
 					headers,
 					signal: AbortSignal.any([stop, connection.signal]),
 				});
+				isLocked = answer.statusCode === 401;
 				if (answer.statusCode !== 200) throw new Error(await describeErrorResponse(answer));
 				this.#publish(node, "reach", { reachable: true, reason: null });
 				const parser = createParser({ onEvent, maxBufferSize: MAX_EVENT_CHARACTERS });
@@ -201,7 +204,7 @@ export class WatchedNodes {
 					? `it sent nothing for ${MAX_SILENCE_MS / 1_000} s`
 					: describeError(error);
 				if (node.latest.reach?.["reason"] !== reason && !stop.aborted) {
-					this.#publish(node, "reach", { reachable: false, reason });
+					this.#publish(node, "reach", { reachable: false, reason, ...(isLocked && { locked: true }) });
 				}
 			} finally {
 				silenceTimer.stop();

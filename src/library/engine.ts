@@ -3,7 +3,7 @@
 import "./check-node-version.ts";
 import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";
-import { EngineError } from "../engine/engine.ts";
+import { EngineError, MEMORY_OPTION, MemoryError } from "../engine/engine.ts";
 import { fullTestIterations } from "../engine/limits.ts";
 import { readEngineOptions, readFactoring, readPath, readTest, readWorkOptions } from "./engine-requests.ts";
 import { KeyedMutex } from "./keyed-mutex.ts";
@@ -164,6 +164,5 @@ function withFileAsGiven<Result extends { readonly proof?: Inner.ProofSummary }>
 
 /** Rewords the pool's out-of-memory advice, which is written for the command line, to name the library's option. */
 function nameMemoryOption(error: unknown): never {
-	const isAboutMemory = error instanceof EngineError && error.message.includes("--memory");
-	throw isAboutMemory ? new EngineError(error.message.replace("--memory", "memoryMib")) : error;
+	throw error instanceof MemoryError ? new EngineError(error.message.replace(MEMORY_OPTION, "memoryMib")) : error;
 }

@@ -15,7 +15,7 @@
 // - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or a crowd that is too
 //   large would keep evicting itself.
 import { networkOf, reachOf, sourceOf } from "../common/address.ts";
-import type { ConnectionInfo, LinkQuality } from "../common/connection.ts";
+import { type ConnectionInfo, type LinkQuality, TOO_MANY_LINKS } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
 import { Greylist } from "./greylist.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "./limits.ts";
@@ -97,7 +97,7 @@ export class ConnectionSlots {
 		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
 		const evicted = newest[Math.floor(Math.random() * newest.length)];
 		if (evicted === undefined) {
-			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
+			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : TOO_MANY_LINKS };
 		}
 		this.remove(evicted.link);
 		// Don't greylist a peer that was evicted before its first message. It has not been told about other nodes, so it

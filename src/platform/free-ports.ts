@@ -3,9 +3,10 @@
 // that other processes that do the same get other rows.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
+import { UserError } from "../common/user-error.ts";
 
 /** No row of ports could be reserved. The message is written for the user. */
-class NoFreePortsError extends Error {
+class NoFreePortsError extends UserError {
 	override readonly name = "NoFreePortsError";
 }
 

@@ -1,6 +1,7 @@
 // The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another signal after saving its
 // work, or when its parent process exits. Also keeps long-running commands alive under nohup.
 import { readFileSync } from "node:fs";
+import { UserError } from "../common/user-error.ts";
 import { attempt } from "../common/attempt.ts";
 import { isBacklogged, protectOutput, stopWaitingForReaders } from "./output.ts";
 import { processStat } from "./process-stat.ts";
@@ -9,7 +10,7 @@ import { processStat } from "./process-stat.ts";
  * Thrown when a command cannot do what the user asked for. Its message is printed without a stack trace, and the exit
  * code is 1.
  */
-export class CommandError extends Error {
+export class CommandError extends UserError {
 	override readonly name = "CommandError";
 }
 

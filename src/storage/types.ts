@@ -1,6 +1,7 @@
 // The types of the node's database: what can be written to it, what a node reads from it at its next start, and the
 // errors of this folder. Its main content is journals. A journal is the append-only log in which one node (identified
 // by its public key) publishes its results, as a chain of signed batches.
+import { UserError } from "../common/user-error.ts";
 import type { StoredPeer } from "../protocol/events.ts";
 import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 
@@ -60,7 +61,7 @@ export type StorageErrorCode =
 /**
  * A problem with the data folder, the database or the key, as opposed to a bug. The message is one line for the user.
  */
-export class StorageError extends Error {
+export class StorageError extends UserError {
 	override readonly name = "StorageError";
 	readonly code: StorageErrorCode;
 

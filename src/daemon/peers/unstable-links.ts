@@ -1,5 +1,6 @@
 // Detects peers whose connection keeps breaking. Such a peer is connected most of the time, so its present state hides
 // the problem. This only affects what is reported, not what is dialled. This file does no I/O.
+import { CLOSED_BY_PEER } from "../../common/connection.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { MAX_PEERS } from "../../protocol/base/limits.ts";
 
@@ -13,7 +14,7 @@ const MIN_FAILURES = 2;
  * links when they restart or have enough others.
  */
 const MIN_CLOSINGS = 3;
-const CLOSED_BY_PEER = /^(closed by the peer|ECONNRESET|EPIPE)$/;
+const CLOSINGS: ReadonlySet<string> = new Set([CLOSED_BY_PEER, "ECONNRESET", "EPIPE"]);
 
 interface Series {
 	/** When the peer last connected or disconnected. */
@@ -33,14 +34,14 @@ export class UnstableLinks {
 	/** Records that the last link to a peer has closed. */
 	onClosed(now: number, peer: number, reason: string): void {
 		const series = this.#current(now, peer);
-		if (series === undefined || !(FAILURE.test(reason) || CLOSED_BY_PEER.test(reason))) this.#series.delete(peer);
+		if (series === undefined || !(FAILURE.test(reason) || CLOSINGS.has(reason))) this.#series.delete(peer);
 		else this.#series.set(peer, { changedAt: now, count: series.count + 1, reason });
 	}
 
 	/** What is wrong with the connection to this peer; undefined if it is stable. */
 	problemOf(now: number, peer: number): string | undefined {
 		const { count = 0, reason = "" } = this.#current(now, peer) ?? {};
-		if (count < (CLOSED_BY_PEER.test(reason) ? MIN_CLOSINGS : MIN_FAILURES)) return undefined;
+		if (count < (CLOSINGS.has(reason) ? MIN_CLOSINGS : MIN_FAILURES)) return undefined;
 		const cause = reason === "stale" ? "nothing more arrived" : reason;
 		return `the last ${count} connections each broke within ${STABLE_MS / 1_000} s (${cause})`;
 	}

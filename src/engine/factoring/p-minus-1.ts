@@ -8,7 +8,7 @@
 //
 // For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
 import { assertIntact, DamagedStateError } from "../checksums.ts";
-import { EngineError } from "../engine.ts";
+import { MEMORY_OPTION, MemoryError } from "../engine.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type SaveStore, saveStoreFor } from "../saves/saves.ts";
 import { restartAfterDamage } from "../sequence/restart.ts";
@@ -67,9 +67,9 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
 
-function lackOfMemory(exponent: number): EngineError {
-	return new EngineError(
-		`P-1 stage 2 for M${exponent} needs more memory than is allowed: increase --memory, or omit B2 to run only stage 1`,
+function lackOfMemory(exponent: number): MemoryError {
+	return new MemoryError(
+		`P-1 stage 2 for M${exponent} needs more memory than is allowed: increase ${MEMORY_OPTION}, or omit B2 to run only stage 1`,
 	);
 }
 

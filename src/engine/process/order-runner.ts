@@ -5,10 +5,11 @@
 //
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
+import { codeOfFailure } from "./failures.ts";
 import { trySetPriority } from "../../platform/priority.ts";
 import { FenceError, isOutOfReach, retryAfterOutage } from "../../platform/write-fence.ts";
 import { checksumOfResult } from "../checksums.ts";
-import { EngineError, NotAProofError } from "../engine.ts";
+import { EngineError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { describeShortage } from "../requirements.ts";
 import { hasSave, SHORT_TEST_SECONDS } from "../saves/saves.ts";
@@ -91,9 +92,9 @@ export function createOrderRunner(
 			if (result === undefined) return false;
 			finish(task, { type: "result", id, result });
 		} catch (error) {
-			const cause = error instanceof NotAProofError ? ({ isNotAProof: true } as const) : {};
-			if (error instanceof EngineError) finish(task, { type: "failed", id, reason: error.message, ...cause });
-			else if (abort.signal.aborted && error === abort.signal.reason) finish(task, { type: "aborted", id });
+			if (error instanceof EngineError) {
+				finish(task, { type: "failed", id, reason: error.message, code: codeOfFailure(error) });
+			} else if (abort.signal.aborted && error === abort.signal.reason) finish(task, { type: "aborted", id });
 			else throw error;
 		}
 		return true;

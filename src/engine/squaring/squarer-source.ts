@@ -6,7 +6,7 @@
 // squarer's "slots" are memory cells for further numbers, which stage 2 of P-1 factoring needs in bulk. The factory
 // falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
-import { EngineError } from "../engine.ts";
+import { EngineError, MEMORY_OPTION, MemoryError } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
 import { isNative, type KernelName, lanesOf } from "../kernel/variants.ts";
 import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
@@ -229,7 +229,7 @@ export class SquarerSource {
 			return new TransformSquarer({ exponent, ...settings });
 		} catch (error) {
 			if (slots === 0 || !(error instanceof RangeError) || !error.message.includes("memory")) throw error;
-			throw new EngineError(`M${exponent}: not enough memory is available (${error.message}): lower --memory`);
+			throw new MemoryError(`M${exponent}: not enough memory is available (${error.message}): lower ${MEMORY_OPTION}`);
 		}
 	}
 }

@@ -7,13 +7,14 @@ import { createRequire } from "node:module";
 import { networkInterfaces } from "node:os";
 import type HyperDHT from "hyperdht";
 import type { DhtPackage } from "hyperdht";
+import { UserError } from "../../common/user-error.ts";
 import { isLoopback } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { Relay } from "./relay.ts";
 import { howToInstallOptionalPackages } from "../../platform/install-advice.ts";
 
 /** The package hyperdht is missing or does not run on this machine. The message says what to do. */
-export class MissingPackageError extends Error {
+export class MissingPackageError extends UserError {
 	override readonly name = "MissingPackageError";
 }
 

@@ -4,6 +4,7 @@
 // makes them links. rendezvous.ts does the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
+import { TOO_MANY_LINKS } from "../../common/connection.ts";
 import { addressOfKey, formatAddress, keyOfAddress, parseAddress, parseHost } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { PendingConnections } from "../admission.ts";
@@ -201,7 +202,7 @@ export class Swarm {
 	#mayConnect(host: string): boolean {
 		const now = performance.now();
 		const hasRoom = this.#linkCount < this.#options.links.max || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
-		const reason = hasRoom ? this.#dependencies.gate.check(parseHost(host) ?? "", now) : "too many links";
+		const reason = hasRoom ? this.#dependencies.gate.check(parseHost(host) ?? "", now) : TOO_MANY_LINKS;
 		if (reason !== undefined) this.#dependencies.refused(host, reason);
 		return reason === undefined;
 	}

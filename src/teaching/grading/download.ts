@@ -2,6 +2,7 @@
 // with a class's submissions), divides it into students (students.ts), and reads each student's solutions
 // (student-work.ts). The optional "template" is the set of files that the lecturer gave to every student; unchanged
 // copies of them earn no points.
+import { DAMAGED } from "./zip.ts";
 import { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { type FileSource, isOtherArchive, isRoster, isZip, NOT_A_ZIP } from "./file-source.ts";
@@ -29,7 +30,7 @@ export class DownloadError extends Error {
 	readonly problem: string;
 
 	constructor(path: string, problem: string) {
-		const remedy = problem.endsWith("damaged") ? "; download it again" : "";
+		const remedy = problem === DAMAGED ? "; download it again" : "";
 		super(`${path} cannot be read: ${problem}${remedy}`);
 		this.path = path;
 		this.problem = problem;

@@ -42,7 +42,7 @@ const METHODS = { stored: 0, deflate: 8, deflate64: 9 };
 
 /** Ignored files count too, because each must be read from the archive's directory. In a folder they cost nothing. */
 const TOO_MANY_ENTRIES = `${LIMITS.entries} entries, including ignored ones such as node_modules; extract it and try again`;
-const DAMAGED = "the archive is damaged";
+export const DAMAGED = "the archive is damaged";
 const READER_OPTIONS = {
 	useWebWorkers: false,
 	checkCrc32: true,

@@ -149,8 +149,9 @@ export class Network {
 		} else if (event === "find") this.finds = withFind(this.finds, readFind(data));
 		else if (event === "rumour") this.rumours = withFind(this.rumours, readFind(data));
 		else if (event === "pace") this.#addSpeeds(data);
-		else if (event === "reach") node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000));
-		else if (event === "state" && node !== undefined) {
+		else if (event === "reach") {
+			node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000), fields["locked"] === true);
+		} else if (event === "state" && node !== undefined) {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
 			// In a class, label each node with just the student's name, since students never see their port numbers.
 			if (this.isClass) node.name = node.state!.name;

@@ -26,6 +26,8 @@ export class NodeRecord {
 	isReachable: boolean | null = null;
 	/** Why the node is not responding. */
 	reason = "";
+	/** Whether the node is running, but refuses the dashboard's password. */
+	isLocked = false;
 	/**
 	 * When the node stopped responding, in Unix seconds; null if it responds, or if the dashboard did not see it stop.
 	 */
@@ -70,11 +72,6 @@ export class NodeRecord {
 		return decisions.map((each) => (each.decision === "checking" ? (verdictOn(each.exponent) ?? each) : each));
 	}
 
-	/** Whether the node is running, but refuses the dashboard's password. */
-	get isLocked(): boolean {
-		return this.reason.startsWith("it answered 401");
-	}
-
 	/** Peers that the node evicted recently and that have not come back. */
 	get evictedPeers(): readonly number[] {
 		const recent = this.state?.acquaintances.filter(
@@ -85,11 +82,12 @@ export class NodeRecord {
 			.slice(-MAX_EVICTED_PEERS);
 	}
 
-	setReachable(isReachable: boolean | null, reason: string): void {
+	setReachable(isReachable: boolean | null, reason: string, isLocked = false): void {
 		if (isReachable === false && this.isReachable === true) this.silentSince = nowSeconds();
 		if (isReachable === true) this.silentSince = null;
 		this.isReachable = isReachable;
 		this.reason = reason;
+		this.isLocked = isLocked;
 	}
 
 	/** Parses and stores the node's state, correcting its times for the lag of the node's clock. */

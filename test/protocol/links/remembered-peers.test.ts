@@ -14,13 +14,21 @@ const seenAgo = (ms: number, address = ADDRESS, id = 7): StoredPeer => ({
 	lastSeenAt: start().now - ms,
 });
 
+function answerWithoutJson(node: ScriptedNode, address: string, hint?: string, isHttp?: boolean): void {
+	const { link } = node.open({ direction: "dialled", address, answersPings: false });
+	node.feed({ type: "received", link, received: { kind: "fault", fault: { code: "not-json", hint }, isHttp } });
+}
+
 /** Fails every dial for this long, and returns how many there were. */
 function countDials(node: ScriptedNode, ms: number, reason: string): number {
 	let count = 0;
 	for (let passed = 0; passed < ms; passed += SECOND) {
 		const dials = node.of("dial");
 		node.clear();
-		for (const { address } of dials) node.feed({ type: "dial-failed", address, reason });
+		for (const { address } of dials) {
+			if (reason === "not-json") answerWithoutJson(node, address);
+			else node.feed({ type: "dial-failed", address, reason });
+		}
 		count += dials.length;
 		node.pass(SECOND);
 	}
@@ -60,6 +68,18 @@ it.for([
 });
 
 it("rarely retries where another program answers", () => {
-	expect(countDials(start({ restoredPeers: [seenAgo(0)] }), 25 * MINUTE, "no node there")).toBe(3);
-	expect(countDials(start({ peers: [ADDRESS] }), 30 * SECOND, "no node there")).toBe(5);
+	expect(countDials(start({ restoredPeers: [seenAgo(0)] }), 25 * MINUTE, "not-json")).toBe(3);
+	expect(countDials(start({ peers: [ADDRESS] }), 30 * SECOND, "not-json")).toBe(5);
+});
+
+it.for([
+	{ hint: "any wording", isHttp: true, advice: "a web server answered" },
+	{ hint: "this is not HTTP", isHttp: false, advice: "something other than a node answered" },
+])("says that $advice, whatever the hint says", ({ hint, isHttp, advice }) => {
+	const node = start({ peers: [ADDRESS] });
+	answerWithoutJson(node, ADDRESS, hint, isHttp);
+	expect(node.core.addresses(node.now)[0].failure).toEqual({
+		cause: "not-a-node",
+		hint: expect.stringContaining(advice),
+	});
 });
