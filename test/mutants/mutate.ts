@@ -12,6 +12,7 @@ interface Span {
 export interface Mutant extends Span {
 	readonly file: string;
 	readonly line: number;
+	readonly lastLine: number;
 	/** Stays the same when other lines of the file change. */
 	readonly id: string;
 	readonly original: string;
@@ -37,10 +38,11 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 	const add = ({ start, end }: Span, change: Change, more: Partial<Mutant> = {}): void => {
 		if (scopes.length === 0 && more.key === undefined) return;
 		const line = source.slice(0, start).split("\n").length;
+		const lastLine = line + source.slice(start, end).split("\n").length - 1;
 		const original = textOf({ start, end }).slice(0, 120);
 		const name = `${file} ${lines[line - 1]!.trim()} ${original} ${change}`;
 		const id = `${name} ${mutants.filter((other) => other.id.startsWith(name)).length}`;
-		mutants.push({ file, line, id, start, end, original, change, ...more });
+		mutants.push({ file, line, lastLine, id, start, end, original, change, ...more });
 	};
 	const conditions = new Set<Span>();
 	const addCondition = (node: Span, changes: Change[] = ["always true", "always false"]): void => {
