@@ -14,7 +14,7 @@ import { CommandError } from "../platform/shutdown.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import type { ResidueRecord, ResultRecord } from "../search/record.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
-import { type Batch, recordsOf } from "../search/batch.ts";
+import { type DecodedBatch, recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";
 import { MergedReader } from "../storage/merged-reader.ts";
@@ -87,7 +87,8 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 		// Called only to fail early if the node's key file is missing, since the node's own results cannot be identified
 		// without it.
 		if (folders.length === 1 && (mine || !config.all)) readPublicKey(folders[0]!);
-		const batches = (): Iterable<Batch> => reader.batches(range).filter(({ key }) => !mine || reader.ownKeys.has(key));
+		const batches = (): Iterable<DecodedBatch> =>
+			reader.batches(range).filter(({ key }) => !mine || reader.ownKeys.has(key));
 		const exclusionReason = config.all || mine ? () => null : excludeUntrusted(reader);
 		const selection = { ...range, mine };
 		const { repeatedExponents, excluded } = scan(batches(), selection, exclusionReason);
@@ -193,7 +194,7 @@ async function findDatabaseFolders(
  * Scans the batches before printing. Counts the results that are left out for each reason, and finds the exponents that
  * have several results.
  */
-function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: ExclusionReason) {
+function scan(batches: Iterable<DecodedBatch>, selection: Selection, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
 	const repeatedExponents = new Set<number>();
 	const excluded = new Map<string, { records: number; readonly keys: Set<string> }>();
@@ -214,7 +215,7 @@ function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: E
  * Returns the results in a batch that belong to the range. With --mine, imported factors and verified proofs are left
  * out: others computed them.
  */
-function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, mine }: Selection) {
+function recordsIn(batch: DecodedBatch, { from = 0, to = Number.MAX_SAFE_INTEGER, mine }: Selection) {
 	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);
 	return mine ? inRange.filter((record) => !isComputedByOthers(record)) : inRange;
 }

@@ -5,7 +5,7 @@
 // The name is a journal record too, so it is signed and remains known while its owner is offline. Older releases
 // forward it without reading it.
 import { printableName } from "../common/printable-name.ts";
-import { type Batch, decodedRecords } from "./batch.ts";
+import type { DecodedBatch } from "./batch.ts";
 import { type MemberStatus, statusIn } from "./member-status.ts";
 import type { WireRecord } from "./record.ts";
 
@@ -22,7 +22,7 @@ const LATEST_BATCHES = 512;
 /** The placeholder exponent of name records, since every record must begin with one. No journal has a result for 3. */
 export const NAME_EXPONENT = 3;
 
-export interface BatchSummary extends Pick<Batch, "key" | "seq" | "time"> {
+export interface BatchSummary extends Pick<DecodedBatch, "key" | "seq" | "time"> {
 	readonly name: string | undefined;
 	readonly status: MemberStatus | undefined;
 	/** The exponents tested in the batch. `shifts` holds the shift of each test. */
@@ -61,9 +61,8 @@ export function nameToWire(name: string): WireRecord {
 	return [NAME_EXPONENT, "N", name];
 }
 
-export function summarize(batch: Batch): BatchSummary {
-	const { key, seq, time } = batch;
-	const records = decodedRecords(batch);
+export function summarize(batch: DecodedBatch): BatchSummary {
+	const { key, seq, time, records } = batch;
 	const count = (wanted: string): number => records.filter(([, kind]) => kind === wanted).length;
 	const name = records.findLast(([exponent, kind]) => exponent === NAME_EXPONENT && kind === "N")?.[2];
 	const tests = records.filter(([, kind]) => kind === "L" || kind === "R");

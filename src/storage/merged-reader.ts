@@ -2,7 +2,7 @@
 // batches, so each part of a journal is read from only one of them.
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
-import type { Batch } from "../search/batch.ts";
+import type { DecodedBatch } from "../search/batch.ts";
 import { databasePath } from "./database.ts";
 import { readPublicKey } from "./identity.ts";
 import { type BatchRange, DatabaseReader } from "./reader.ts";
@@ -35,7 +35,7 @@ export class MergedReader {
 	/** The errors of the databases that could not be read. */
 	readonly problems: StorageError[] = [];
 	readonly #sources: Source[] = [];
-	readonly #unsigned = new Map<string, readonly Batch[]>();
+	readonly #unsigned = new Map<string, readonly DecodedBatch[]>();
 	readonly #lastSeqs = new Map<string, number>();
 
 	/** Opens the databases. Batches that are stored afterwards are not seen. Throws StorageError if none can be read. */
@@ -53,7 +53,7 @@ export class MergedReader {
 	}
 
 	/** Yields each batch once, and then the results that are not signed yet. Throws StorageError. */
-	*batches(range: BatchRange): Generator<Batch> {
+	*batches(range: BatchRange): Generator<DecodedBatch> {
 		for (const { reader, parts } of this.#sources) {
 			for (const batch of reader.batches(range)) {
 				const part = parts.get(batch.key);

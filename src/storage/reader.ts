@@ -9,7 +9,7 @@ import { attempt } from "../common/attempt.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { MAX_LEGACY_EXPONENT } from "../protocol/limits.ts";
-import type { Batch } from "../search/batch.ts";
+import { decoded, type DecodedBatch } from "../search/batch.ts";
 import { PLACEHOLDER_EXPONENT } from "../search/large-records.ts";
 import { databasePath, openForReading } from "./database.ts";
 import { copyDatabase } from "./database-copy.ts";
@@ -58,7 +58,7 @@ export class DatabaseReader {
 	 * Yields the signed batches of results in the order in which they were stored, including those that are stored
 	 * meanwhile, and then unsignedBatches(). Throws StorageError.
 	 */
-	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
+	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<DecodedBatch> {
 		// Releases up to 1.7.0 index an encoded record under its placeholder, so `high` is unreliable for such a batch.
 		const mayBeHigher = to > MAX_LEGACY_EXPONENT ? `OR (p.low = ${PLACEHOLDER_EXPONENT} AND instr(p.text, '@'))` : "";
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
@@ -69,7 +69,7 @@ export class DatabaseReader {
 			const rows: Row[] = this.#query(sql, afterId, from, to, key ?? null);
 			for (const [, signer, seq, sum, sig, text] of rows) {
 				assertIntact({ key: signer, seq, sum, sig, text });
-				yield toBatch({ text, sig });
+				yield decoded(toBatch({ text, sig }));
 			}
 			afterId = rows.at(-1)?.[0];
 		}
@@ -80,12 +80,12 @@ export class DatabaseReader {
 	 * Returns the results that this node has not signed yet (see search/journals/head-check.ts), grouped by timestamp
 	 * into batches with `seq` 0. Empty if the folder has no key. Throws StorageError.
 	 */
-	unsignedBatches(): Batch[] {
+	unsignedBatches(): DecodedBatch[] {
 		const { unwritten, unwrittenTimes = [] } = withUnwrittenTimes(this.values(), (sql) => this.#query<unknown[]>(sql));
 		const key = unwritten.length === 0 ? undefined : attempt(() => readPublicKey(dirname(this.#path)), undefined);
 		if (key === undefined) return [];
 		const byTime = Map.groupBy(unwritten, (_, index) => unwrittenTimes[index]!);
-		return Array.from(byTime, ([time, records]) => ({ key, seq: 0, prev: "", sig: "", time, records }));
+		return Array.from(byTime, ([time, records]) => decoded({ key, seq: 0, prev: "", sig: "", time, records }));
 	}
 
 	/** Reads everything except the journals, such as the primes and the trusted keys. Throws StorageError. */

@@ -4,7 +4,7 @@
 // its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
-import { type Batch, recordsOf } from "../search/batch.ts";
+import { type Batch, decoded, recordsOf } from "../search/batch.ts";
 import { dividesMersenne } from "../search/exponents.ts";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";
@@ -62,7 +62,7 @@ export function salvage(
 }
 
 function hasFalseFactor(batch: Batch): boolean {
-	return recordsOf(batch).some(
+	return recordsOf(decoded(batch)).some(
 		(record) => record.kind === "factor" && !dividesMersenne(record.exponent, record.factor),
 	);
 }

@@ -9,8 +9,7 @@ import { attempt } from "../common/attempt.ts";
 import { isCount, isKey } from "../common/json-values.ts";
 import { fieldsOf } from "../common/loose-json.ts";
 import type { StoredPeer } from "../protocol/events.ts";
-import { isWireRecord } from "../protocol/messages/shared.ts";
-import type { WireRecord } from "../search/record.ts";
+import { type EncodedRecord, isWireRecord } from "../protocol/messages/shared.ts";
 import { CHECK_REASONS } from "../search/shared/checks/checks.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { StoredState, StoredPrime } from "./types.ts";
@@ -190,7 +189,7 @@ export function readSmallTables(
 			...(known.some((key) => allWrong.has(key)) && { isKnownOutdated: true }),
 			...(notes.get(NOTES.trustsAllKeys) === "true" && { trustsAllKeys: true }),
 		},
-		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly WireRecord[],
+		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly EncodedRecord[],
 		unwrittenTimes: parseJson(
 			"notes",
 			notes.get(NOTES.unwrittenTimes),

@@ -8,7 +8,7 @@ import { readRunDetails } from "../../gimps/run-details.ts";
 import { memberNames } from "../../common/member-names.ts";
 import { BY_PROGRAM, markerOf } from "../../daemon/compute/proofs/prune-proofs.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
-import { decodedRecords, recordsOf } from "../../search/batch.ts";
+import { recordsOf } from "../../search/batch.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
 import { proofsOf } from "../../search/payloads.ts";
 import { type Provenance, provenanceIn } from "../../search/provenance.ts";
@@ -117,7 +117,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 			for (const { exponent, ...proof } of proofsOf(batch)) {
 				proofs.set(`${key} ${exponent}`, { ...proof, file: proofFile(nodeFolder, proof.hash) });
 			}
-			for (const record of decodedRecords(batch)) {
+			for (const record of batch.records) {
 				const provenance = provenanceIn(record);
 				if (provenance !== undefined) provenances.set(`${key} ${record[0]}`, provenance);
 			}

@@ -2,7 +2,7 @@
 // results), for `status` and the dashboard. Imported factors and checked proofs are in that journal too, but are the
 // work of others.
 import { type HuntState, LATEST_RESULTS } from "../../status/node-state.ts";
-import { type Batch, recordsOf } from "../../search/batch.ts";
+import { type Batch, decoded, recordsOf } from "../../search/batch.ts";
 import { claimsPrime, type ResultRecord } from "../../search/record.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 
@@ -34,7 +34,7 @@ export class OwnResults {
 }
 
 function resultsIn(batch: Batch): OwnResult[] {
-	const computed = recordsOf(batch).filter(
+	const computed = recordsOf(decoded(batch)).filter(
 		(record) => (record.kind === "factor" ? record.isListed : record.isByProof) !== true,
 	);
 	return computed

@@ -116,17 +116,26 @@ export interface Batch {
 	/** When the batch was written, by its owner's clock: Unix seconds. */
 	readonly time: number;
 	/** All records as received, even those of unknown kinds, because the signature covers them. */
-	readonly records: readonly WireRecord[];
+	readonly records: readonly EncodedRecord[];
 	/** The Ed25519 signature of the batch's text, 86 characters of base64url. */
 	readonly sig: string;
 }
 
 /**
- * A journal record as it is sent and stored. The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K
+ * A journal record with its true exponent. The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K
  * (list of factors), C (finders), N (name), S (status), and those of search/notices.ts.
- * Records of large exponents are encoded (search/large-records.ts).
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
+
+declare const encoded: unique symbol;
+
+/**
+ * A journal record as it is signed, sent and stored. The type is opaque, because a large exponent is not in its usual
+ * place. search/large-records.ts converts in both directions.
+ */
+export interface EncodedRecord {
+	readonly [encoded]: true;
+}
 
 export function readBatches(value: unknown): Batch[] | undefined {
 	if (!Array.isArray(value) || value.length < 1 || value.length > limits.MAX_BATCHES_PER_MESSAGE) return undefined;
@@ -147,7 +156,7 @@ function readBatch(value: unknown): Batch | undefined {
 }
 
 /** Whether the value is a record that every release accepts in a batch. Its kind may be unknown to this version. */
-export function isWireRecord(wire: unknown): wire is WireRecord {
+export function isWireRecord(wire: unknown): wire is EncodedRecord {
 	return isRecordUpTo(limits.MAX_LEGACY_EXPONENT, wire);
 }
 

@@ -5,7 +5,7 @@
 // timestamp is fixed when it is first stored.
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
-import { isWireRecord } from "../../protocol/messages/shared.ts";
+import { type EncodedRecord, isWireRecord } from "../../protocol/messages/shared.ts";
 import { decodeRecord, encodeRecord } from "../large-records.ts";
 import type { WireRecord } from "../record.ts";
 import { event, type SearchChange } from "../shared/events.ts";
@@ -27,8 +27,7 @@ interface Dependencies extends Pick<
 }
 
 interface Pending {
-	/** The record in the form that is signed (large-records.ts). */
-	readonly record: WireRecord;
+	readonly record: EncodedRecord;
 	/**
 	 * The timestamp under which the record will be published, in Unix seconds; undefined until the record is first
 	 * stored.
@@ -55,7 +54,7 @@ export class Writer {
 		return this.#pending.length;
 	}
 
-	get pending(): readonly WireRecord[] {
+	get pending(): readonly EncodedRecord[] {
 		return this.#pending.map(({ record }) => record);
 	}
 
@@ -65,7 +64,7 @@ export class Writer {
 	}
 
 	/** Restores the records that an earlier run saved because it could not write them. */
-	restore(now: number, records: readonly WireRecord[], times: readonly number[] = []): void {
+	restore(now: number, records: readonly EncodedRecord[], times: readonly number[] = []): void {
 		this.#saved = records.map((record, index) => ({ record, time: times[index] }));
 		this.#pending = [...this.#pending, ...this.#saved];
 		if (records.length > 0) this.timerAt = now;
@@ -168,7 +167,7 @@ export class Writer {
 }
 
 /** How many of the records, from the first one on, fit into one batch. */
-function countFitting(records: readonly WireRecord[]): number {
+function countFitting(records: readonly EncodedRecord[]): number {
 	let bytes = BATCH_OVERHEAD_BYTES;
 	for (const [index, record] of records.entries()) {
 		bytes += JSON.stringify(record).length + 1;

@@ -4,7 +4,7 @@
 // (database.ts) for the next visit. Without a database, as in some private windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange, RestoredCore } from "../../search/core/events.ts";
-import { type Batch, batchText, byteLength, decodedRecords, type HashedBatch, recordsOf } from "../../search/batch.ts";
+import { type Batch, batchText, byteLength, decoded, type HashedBatch, recordsOf } from "../../search/batch.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
 import { isNotice, type Notice } from "../../search/notices.ts";
@@ -115,11 +115,12 @@ export class BrowserStorage {
 		const finders: PackedRecords["finders"][number][] = [];
 		const notices: Notice[] = [];
 		for (const [journalIndex, batches] of [...this.#journals.values()].entries()) {
-			for (const { batch } of batches) {
-				for (const finder of decodedRecords(batch).flatMap((record) => findersIn(record) ?? [])) {
+			for (const stored of batches) {
+				const batch = decoded(stored.batch);
+				for (const finder of batch.records.flatMap((record) => findersIn(record) ?? [])) {
 					finders.push({ ...finder, key: journalIndex });
 				}
-				for (const record of decodedRecords(batch).filter(isNotice)) {
+				for (const record of batch.records.filter(isNotice)) {
 					notices.push({ key: journalIndex, time: batch.time, record });
 				}
 				for (const record of recordsOf(batch)) {

@@ -21,7 +21,8 @@ export const STORES = ["pages", "values"] as const;
 
 // Batches: the signed blocks of results that make up a node's append-only log (its journal).
 
-type StoredRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
+/** An array [exponent, kind, ...strings and numbers], exactly as it was signed. */
+type StoredRecord = Batch["records"][number];
 
 /** A signed batch of results, with the fields that it has on the wire. */
 interface Page {

@@ -1,6 +1,7 @@
 // Tests exponents above the limit of releases up to 1.7.0: they work like smaller ones, and those releases are sent
 // nothing that they reject.
 import { describe, expect, it } from "vitest";
+import { decoded } from "../../../src/search/batch.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { summarize } from "../../../src/search/journal-summaries.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
@@ -38,7 +39,7 @@ describe("a large record", () => {
 		const ann = node.author("ann");
 		ann.publish([3, `F@${FACTORED}`, FACTOR]);
 		expect(resultsFor(node, FACTORED)).toMatchObject([{ kind: "factor" }]);
-		expect(summarize(ann.batches[0]).factored).toEqual([FACTORED]);
+		expect(summarize(decoded(ann.batches[0])).factored).toEqual([FACTORED]);
 	});
 
 	it("reserves its exponent, even after a restart", () => {
