@@ -147,7 +147,17 @@ export async function testsThatFit(
 ): Promise<number> {
 	const stored = await bytesIn([testsFolder(dataDir), ...(await residueFolders(dataDir))]);
 	const space = stored + (await freeSpace(dataDir, freeBytesOf)).ownPart;
-	return Math.floor((MAX_SHARE_OF_SPACE * space) / (bytesOfProof(exponent, power) + bytesOfSaves(exponent)));
+	return Math.floor((MAX_SHARE_OF_SPACE * space) / bytesOfTest(exponent, power));
+}
+
+/** The free bytes that remain once the folder's tests have grown to `plannedBytes` in all. May be negative. */
+export async function bytesBesideTests(dataDir: string, plannedBytes: number): Promise<number> {
+	const written = await bytesIn([testsFolder(dataDir), ...(await residueFolders(dataDir))]);
+	return MAX_SHARE_OF_SPACE * (await freeDiskBytes(dataDir)) - Math.max(0, plannedBytes - written);
+}
+
+export function bytesOfTest(exponent: number, power: number): number {
+	return bytesOfProof(exponent, power) + bytesOfSaves(exponent);
 }
 
 function bytesOfProof(exponent: number, power: number): number {
@@ -175,7 +185,7 @@ export async function programExponents(dataDir: string): Promise<number[]> {
 }
 
 /** The folders with stored residues, including those of external programs. */
-async function residueFolders(dataDir: string): Promise<string[]> {
+export async function residueFolders(dataDir: string): Promise<string[]> {
 	const names = await namesIn(testsFolder(dataDir));
 	return names.filter((name) => /-(residues|program)$/.test(name)).map((name) => join(testsFolder(dataDir), name));
 }

@@ -44,7 +44,11 @@ it("a piece that this node could not write is not taken for a wrong file of its 
 	const [folder, away] = [join(parent, "proofs"), join(parent, "away")];
 	const [verdict, failure] = [Promise.withResolvers(), Promise.withResolvers()];
 	const options = { folder, maxBytes: 1e9, engine: new FakeEngine() };
-	const proofs = new ProofFiles({ ...options, feed: verdict.resolve, onFailure: failure.resolve });
+	const proofs = new ProofFiles({
+		...options,
+		feed: (input) => input.type === "proof-checked" && verdict.resolve(input),
+		onFailure: failure.resolve,
+	});
 	const hash = hashText("aaabbb");
 	writeFileSync(join(folder, `${hash}.part`), "aaa");
 	// ENOENT stands in for ENOSPC.

@@ -272,6 +272,7 @@ export class SimulatedDaemon implements Host {
 		if (this.requests.isLeaving) this.#driver.feed({ type: "leave", isLeaving: true });
 		this.#driver.feed({ type: "start", restored: restoreCore(stored, this.key, this.formerKeys) });
 		for (const records of this.database.records()) this.#driver.feed({ type: "restored-records", records });
+		this.#driver.feed(this.#proofs.listing);
 		this.#driver.feed({ type: "loaded" });
 	}
 

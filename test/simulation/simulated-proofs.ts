@@ -53,24 +53,42 @@ export class SimulatedProofs {
 
 	check(exponent: number, hash: string): void {
 		const { clock, answer } = this.#dependencies;
-		const file = this.#downloads.get(hash) ?? "";
+		const isIntact = this.#store(hash);
+		const file = this.files.get(hash) ?? "";
 		const [, res64 = ""] = file.split("_");
 		const isTrue = file.startsWith(`M${exponent}_`) && res64 === prpResidueOf(exponent);
 		let verdict: ProofVerdict = isTrue ? { type: "holds", res64 } : { type: "false" };
-		if (hashOf(file) !== hash) verdict = { type: "wrong-file" };
-		if (verdict.type === "holds" && this.#downloads.delete(hash)) this.files.set(hash, file);
-		clock.after(CHECK_MS, () => answer({ type: "proof-checked", exponent, verdict }));
+		if (!isIntact) verdict = { type: "wrong-file" };
+		clock.after(CHECK_MS, () => {
+			if (verdict.type === "false" && file.startsWith(`M${exponent}_`)) this.files.delete(hash);
+			answer(this.listing);
+			answer({ type: "proof-checked", exponent, verdict });
+		});
 	}
 
 	keep(exponent: number, hash: string): void {
 		const { clock, answer } = this.#dependencies;
-		const file = this.#downloads.get(hash) ?? "";
-		const outcome = hashOf(file) === hash ? "kept" : "wrong-file";
-		if (outcome === "kept" && this.#downloads.delete(hash)) this.files.set(hash, file);
+		const outcome = this.#store(hash) ? "kept" : "wrong-file";
 		clock.after(READ_MS, () => answer({ type: "proof-kept", exponent, outcome }));
 	}
 
 	drop(hash: string): void {
 		if (!this.#downloads.delete(hash)) this.files.delete(hash);
+	}
+
+	get listing(): Input {
+		const room = { member: Infinity, stranger: Infinity };
+		return { type: "proofs-stored", stored: { hashes: new Set(this.files.keys()), room } };
+	}
+
+	/** Stores the file if it has the right hash, and returns whether it has. */
+	#store(hash: string): boolean {
+		const { clock, answer } = this.#dependencies;
+		const file = this.#downloads.get(hash) ?? this.files.get(hash) ?? "";
+		if (hashOf(file) !== hash) return false;
+		this.#downloads.delete(hash);
+		this.files.set(hash, file);
+		clock.after(0, () => answer(this.listing));
+		return true;
 	}
 }

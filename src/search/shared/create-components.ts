@@ -15,13 +15,13 @@ import { Evidence } from "./checks/evidence.ts";
 import { Finders } from "./credit/finders.ts";
 import { Mistakes } from "./checks/mistakes.ts";
 import type { PartDependencies } from "./part-dependencies.ts";
-import { ProofRelay } from "./proofs/proof-relay.ts";
 import { Proofs } from "./proofs/proofs.ts";
 import { RunningTests } from "./work/running-tests.ts";
 import { Scheduler } from "./work/scheduler.ts";
 
 /** What the parts need from the search that contains them. */
 interface Search extends Pick<PartDependencies, "ask" | "emit" | "hasBeenOnline" | "isComputing" | "unixMs"> {
+	readonly isLeaving: () => boolean;
 	readonly isOutOfWork: () => boolean;
 	readonly onJournalsOutput: (output: JournalsOutput) => void;
 }
@@ -33,12 +33,6 @@ export interface Parts extends PartDependencies {
 	readonly scheduler: Scheduler;
 	readonly finders: Finders;
 	readonly proofs: Proofs;
-	readonly relay: ProofRelay;
-	/**
-	 * The component that downloads proof files. On a node without workers this is `relay`, which verifies only the proofs
-	 * of primes.
-	 */
-	readonly proofTaker: Proofs | ProofRelay;
 	readonly mistakes: Mistakes;
 	readonly agenda: Agenda;
 }
@@ -52,7 +46,7 @@ export function createParts(
 	dependencies: SharedSearchDependencies,
 	search: Search,
 ): Parts {
-	const { ask, emit, hasBeenOnline, isComputing, isOutOfWork, onJournalsOutput, unixMs } = search;
+	const { ask, emit, hasBeenOnline, isComputing, isLeaving, isOutOfWork, onJournalsOutput, unixMs } = search;
 	const { timing = SEARCH_TIMING } = options;
 	const journals: Journals = new Journals(options.key, {
 		...dependencies,
@@ -95,11 +89,10 @@ export function createParts(
 		leases: scheduler.leases,
 		isTestedHere: (exponent) => evidence.isTestedHere(exponent),
 	});
-	const proofs: Proofs = new Proofs({ ...common, evidence, isOutOfWork });
-	const relay = new ProofRelay({ ...common, evidence });
-	const proofTaker = options.workers > 0 ? proofs : relay;
+	const hasWork = (key: number): boolean => scheduler.leases.active.has(key) || scheduler.reservations.hasAny(key);
+	const proofs: Proofs = new Proofs({ ...common, evidence, hasWork, isLeaving, isOutOfWork });
 	const mistakes: Mistakes = new Mistakes({ ...common, evidence });
 	const { begun, reservations } = scheduler;
 	const agenda = new Agenda({ ...common, begun, evidence, finders, mistakes, proofs, reservations });
-	return { ...common, journals, evidence, tests, scheduler, finders, proofs, relay, proofTaker, mistakes, agenda };
+	return { ...common, journals, evidence, tests, scheduler, finders, proofs, mistakes, agenda };
 }

@@ -40,7 +40,7 @@ export async function transferAndCheck(proof: MadeUpProof, squarings: number, be
 	{
 		using sending = new Meter(sender.pid, senderFolder);
 		using receiving = new Meter(receiver.pid, folder);
-		const isComplete = (): boolean => statSync(join(folder, "proofs", `${offer.hash}.part`)).size === offer.bytes;
+		const isComplete = (): boolean => statSync(join(folder, "proofs", `${offer.hash}.proof`)).size === offer.bytes;
 		await until("the proof has arrived", isComplete, TRANSFER_TIMEOUT_MS);
 		sending.endStep("sending");
 		receiving.endStep("receiving");

@@ -13,37 +13,32 @@ function withClaim(options: Options) {
 	node.carrier.serveProofs([NEW, OTHER]);
 	const ben = node.author("ben");
 	ben.publish(prp(NEW, PRIME_RESIDUE), proof(NEW));
-	/** Advances the time, and answers each read of a stored proof with `bytes` (empty: there is no file). */
-	const pass = (ms: number, bytes = ""): void => {
-		for (let left = ms; left > 0; left -= SECOND) {
-			node.pass(SECOND);
-			for (const { id } of node.of("read-piece")) node.feed({ type: "piece-read", id, bytes });
-		}
-	};
-	return { node, ben, pass };
+	return { node, ben };
 }
 
 describe.for([0, 1])("a node with %i workers", (workers) => {
 	it("names a new prime and its finder, and confirms it only by checking the proof", () => {
-		const { node, ben, pass } = withClaim({ workers });
+		const { node, ben } = withClaim({ workers });
 		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, PRIME_RESIDUE));
-		pass(20 * SECOND);
+		node.pass(20 * SECOND);
 		const claim = { exponent: NEW, testers: [ben.key], isNew: true, isContradicted: false };
 		expect(node.core.finderOf(claim)?.key).toBe(ben.key);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: false }]);
-		expect(node.of("check-proof")).toEqual([{ type: "check-proof", exponent: NEW, hash: proofIn(proof(NEW))!.hash }]);
+		expect(node.of("check-proof")).toMatchObject([
+			{ isHashOnly: false, exponent: NEW, hash: proofIn(proof(NEW))!.hash },
+		]);
 		expect(node.events("prime-confirmed")).toEqual([]);
 		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: PRIME_RESIDUE } });
 		expect(node.events("prime-confirmed")).toMatchObject([{ exponent: NEW }]);
 		node.restart();
-		pass(20 * SECOND);
+		node.pass(20 * SECOND);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: true }]);
 		expect(node.of("check-proof")).toEqual([]);
 	});
 
 	it("forgets a claim whose proof is false, and rejects its key", () => {
-		const { node, ben, pass } = withClaim({ workers });
-		pass(20 * SECOND);
+		const { node, ben } = withClaim({ workers });
+		node.pass(20 * SECOND);
 		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "false" } });
 		expect(node.core.primeClaims()).toEqual([]);
 		expect(ben.trust).toBe("rejected");
@@ -61,38 +56,40 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 });
 
 it.for([true, false])("a prime far above a node's range is checked only in a club (%s)", (isPrivate) => {
-	const { node, pass } = withClaim({ from: 5_000, to: 5_000, secondsPerTest: 10_000, isPrivate });
-	pass(20 * SECOND);
+	const { node } = withClaim({ from: 5_000, to: 5_000, secondsPerTest: 10_000, isPrivate });
+	node.pass(20 * SECOND);
 	expect(node.core.primeClaims()).toHaveLength(1);
 	expect(node.of("check-proof").length).toEqual(Number(isPrivate));
 });
 
 describe("a node without workers", () => {
 	it("checks a file that an earlier release has stored, even if its finder has gone", () => {
-		const { node, pass } = withClaim({ workers: 0 });
+		const { node } = withClaim({ workers: 0 });
 		node.restart();
-		pass(2 * SECOND, "AAAA");
+		const stored = { hashes: new Set([proofIn(proof(NEW))!.hash]), room: { member: 0, stranger: 0 } };
+		node.feed({ type: "proofs-stored", stored });
+		node.pass(2 * MINUTE);
 		expect(node.of("check-proof")).toMatchObject([{ exponent: NEW }]);
 	});
 
 	it("does not exit before it has checked the proof", () => {
-		const { node, pass } = withClaim({ workers: 0, to: NEW });
-		pass(5 * MINUTE);
+		const { node } = withClaim({ workers: 0, to: NEW });
+		node.pass(5 * MINUTE);
 		expect(node.core.isDone).toBe(false);
 		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: PRIME_RESIDUE } });
 		expect(node.msUntil(() => node.core.isDone, HOUR)).toBeLessThan(MINUTE);
 	});
 
 	it("checks one claim at a time, and pauses after a false one for 11 times as long as that took", () => {
-		const { node, pass } = withClaim({ workers: 0 });
+		const { node } = withClaim({ workers: 0 });
 		node.author("eve").publish(prp(OTHER, PRIME_RESIDUE), proof(OTHER));
-		pass(10 * SECOND);
+		node.pass(15 * SECOND);
 		const [first, ...others] = node.of("check-proof");
 		expect(others).toEqual([]);
 		node.feed({ type: "proof-checked", exponent: first!.exponent, verdict: { type: "false" } });
-		pass(60 * SECOND);
+		node.pass(60 * SECOND);
 		expect(node.of("check-proof")).toHaveLength(1);
-		pass(70 * SECOND);
+		node.pass(70 * SECOND);
 		expect(node.of("check-proof")).toHaveLength(2);
 	});
 });

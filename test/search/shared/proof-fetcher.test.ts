@@ -4,12 +4,12 @@ import { expect, it } from "vitest";
 import { TokenBucket } from "../../../src/common/token-bucket.ts";
 import { PIECE_RATE } from "../../../src/protocol/limits.ts";
 import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../../src/search/limits.ts";
-import { base64Length, type PublishedProof } from "../../../src/search/payloads.ts";
+import { base64Length } from "../../../src/search/payloads.ts";
 import { Partners } from "../../../src/search/journals/partners.ts";
 import type { Partner } from "../../../src/search/shared/events.ts";
 import { JournalTable } from "../../../src/search/journals/journal-table.ts";
 import type { SharedOutput } from "../../../src/search/shared/events.ts";
-import { ProofFetcher } from "../../../src/search/shared/proofs/proof-fetcher.ts";
+import { ProofFetcher, type SignedProof } from "../../../src/search/shared/proofs/proof-fetcher.ts";
 import { Clock } from "../../../src/simulation/clock.ts";
 
 /**
@@ -22,9 +22,12 @@ const TICK_MS = 1_000;
 /** The usual size for tests that take a few minutes. */
 const BYTES = 400 * PROOF_PIECE_BYTES;
 
-function proof(exponent: number): PublishedProof {
-	return { exponent, power: 8, bytes: BYTES, hash: `proof ${exponent}` };
+function proof(exponent: number): SignedProof {
+	return { exponent, power: 8, bytes: BYTES, hash: `proof ${exponent}`, journal: new JournalTable("own").own };
 }
+
+const options = { key: "own", from: 3, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
+const ignore = (): void => {};
 
 /**
  * Fetches the proofs from these partners. Returns the outcome for each exponent, "fetched" or
@@ -32,7 +35,7 @@ function proof(exponent: number): PublishedProof {
  */
 function runFetcher(
 	partners: readonly FakePartner[],
-	proofs: readonly PublishedProof[],
+	proofs: readonly SignedProof[],
 	forMs: number,
 ): Map<number, readonly [string, number]> {
 	const clock = new Clock();
@@ -51,8 +54,8 @@ function runFetcher(
 		if (afterMs !== null) clock.after(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
 	};
 	const onFailure = (now: number, exponent: number): void => void outcomes.set(exponent, ["failed", now]);
-	const fetcher = new ProofFetcher({ emit, journals, random: () => 0 }, onFailure);
-	for (const each of proofs) fetcher.start(clock.now, each);
+	const fetcher = new ProofFetcher({ emit, journals, options, random: () => 0 });
+	for (const each of proofs) fetcher.start(clock.now, each, onFailure);
 	while (clock.now < forMs) {
 		clock.runUntil(clock.now + TICK_MS);
 		fetcher.onTimer(clock.now);
@@ -94,10 +97,7 @@ function manualFetcher(partnerCount: number) {
 	for (let link = 0; link < partnerCount; link++) {
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	}
-	const fetcher = new ProofFetcher(
-		{ emit: (output) => void outputs.push(output), journals, random: () => 0 },
-		() => {},
-	);
+	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, options, random: () => 0 });
 	const requests = (): { to: Partner; hash: string; at: number }[] =>
 		outputs.flatMap((output) =>
 			output.type === "send" && output.payload.msg_type === "PIECE"
@@ -119,9 +119,9 @@ function manualFetcher(partnerCount: number) {
 
 it("a download continues from its last byte, with another partner or in a later attempt, until the file is discarded", () => {
 	const { fetcher, outputs, answer, requests } = manualFetcher(2);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	for (const hasFile of [true, false, true, false]) answer(1, hasFile);
-	fetcher.start(2, proof(3));
+	fetcher.start(2, proof(3), ignore);
 	for (const hasFile of [false, false]) answer(3, hasFile);
 	expect(requests().join(" ")).toBe("1,0 1,1 0,1 0,2 1,2 0,2");
 	expect(outputs.some(({ type }) => type === "drop-proof")).toBe(false);
@@ -134,13 +134,13 @@ it("a file from an earlier run is continued if it is still wanted, and deleted o
 	const files = [3, 5].map((exponent) => ({ hash: proof(exponent).hash, bytes: 7.5 * PROOF_PIECE_BYTES }));
 	fetcher.restore(files, (hash) => hash === proof(3).hash);
 	expect(outputs).toEqual([{ type: "drop-proof", hash: proof(5).hash }]);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	expect(requests()).toEqual([[0, 7]]);
 });
 
 it("if the pieces of several partners give a wrong file, each partner is asked for all of it", () => {
 	const { fetcher, answer, requests } = manualFetcher(2);
-	fetcher.start(0, { ...proof(3), bytes: 2 * PROOF_PIECE_BYTES });
+	fetcher.start(0, { ...proof(3), bytes: 2 * PROOF_PIECE_BYTES }, ignore);
 	for (const hasFile of [true, false, true]) answer(1, hasFile);
 	fetcher.onWrongFile(2, 3);
 	for (const hasFile of [true, false]) answer(3, hasFile);
@@ -149,7 +149,7 @@ it("if the pieces of several partners give a wrong file, each partner is asked f
 
 it("a request that gets no answer is repeated once", () => {
 	const { fetcher, answer, requests } = manualFetcher(1);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	for (let piece = 0; piece < 30; piece++) answer(1, true);
 	for (let now = TICK_MS; now < 60_000; now += TICK_MS) fetcher.onTimer(now);
 	expect(requests().slice(29).join(" ")).toBe("0,29 0,30 0,30");
@@ -159,7 +159,7 @@ it.each([false, true])("requests stay within the link's rate limit; the partner 
 	const { fetcher, answer, requests } = manualFetcher(1);
 	const limit = new TokenBucket(0, PIECE_RATE);
 	const seconds = 10;
-	fetcher.start(0, { ...proof(3), bytes: 10 * BYTES });
+	fetcher.start(0, { ...proof(3), bytes: 10 * BYTES }, ignore);
 	for (let now = 0, answered = 0; now < seconds * 1_000; now += 250) {
 		fetcher.onTimer(now);
 		for (; answered < requests().length; answered++) {
@@ -176,12 +176,9 @@ it("a complete file is checked only once, even if the partner sends a further, e
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	const partner = journals.partners.add({ link: 0, peer: 0 });
 	journals.partners.onHave(partner, { heads: [], forks: [] });
-	const fetcher = new ProofFetcher(
-		{ emit: (output) => void outputs.push(output), journals, random: () => 0 },
-		() => {},
-	);
+	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, options, random: () => 0 });
 	const { hash } = proof(3);
-	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
+	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES }, ignore);
 	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });
 	fetcher.onPiece(2, partner, { hash, at: PROOF_PIECE_BYTES, bytes: "" });
 	expect(outputs.filter(({ type }) => type === "check-proof")).toHaveLength(1);
@@ -189,7 +186,7 @@ it("a complete file is checked only once, even if the partner sends a further, e
 
 it("a wrong file from one partner is deleted, and that partner is not asked again", () => {
 	const { fetcher, outputs, answer, requests } = manualFetcher(1);
-	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
+	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES }, ignore);
 	answer(1, true);
 	fetcher.onWrongFile(2, 3);
 	expect(requests()).toEqual([[0, 0]]);
@@ -200,7 +197,7 @@ it("a complete file of an earlier run is checked without any partner, and is the
 	const { fetcher, outputs, requests } = manualFetcher(0);
 	const { hash } = proof(3);
 	fetcher.restore([{ hash, bytes: BYTES }], () => true);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	fetcher.finish(3);
 	fetcher.discard(hash);
 	expect(requests()).toEqual([]);
@@ -209,14 +206,14 @@ it("a complete file of an earlier run is checked without any partner, and is the
 
 it("a download without any piece leaves nothing to delete", () => {
 	const { fetcher, outputs, answer } = manualFetcher(1);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	answer(1, false);
 	expect(outputs.map(({ type }) => type)).toEqual(["send"]);
 });
 
 it("each new source has 10 s for its first piece, and must then send 16 bytes a millisecond", () => {
 	const { fetcher, answer, requests } = manualFetcher(4);
-	fetcher.start(0, proof(3));
+	fetcher.start(0, proof(3), ignore);
 	for (const hasFile of [true, false]) answer(5_000, hasFile);
 	for (const now of [14_999, 15_000]) fetcher.onTimer(now);
 	answer(20_000, true);
@@ -229,11 +226,11 @@ it("each new source has 10 s for its first piece, and must then send 16 bytes a 
 
 it("an idle link allows only one burst, and the wait for its rate is not held against the partner", () => {
 	const { fetcher, answer, requests } = manualFetcher(1);
-	fetcher.start(0, proof(7));
+	fetcher.start(0, proof(7), ignore);
 	fetcher.abort(7);
-	fetcher.start(60_000, proof(3));
+	fetcher.start(60_000, proof(3), ignore);
 	for (let piece = 0; piece < 45; piece++) answer(60_000, true);
-	fetcher.start(60_000, proof(5));
+	fetcher.start(60_000, proof(5), ignore);
 	expect(requests()).toHaveLength(1 + 39);
 	fetcher.onTimer(61_000);
 	expect(fetcher.timerAt).toBe(Infinity);

@@ -1,12 +1,12 @@
-// Downloads the proof files of PRP tests from partners (peers in the shared search), for proofs.ts. Several files can
-// be downloaded at the same time, each piece by piece from one partner, at a rate that the link's limit allows. If that
-// partner lacks the file, leaves or is too slow, the download continues from the same byte with the next one, or in a
-// later attempt. The pieces go straight to the disk, and the hash of the file is verified only when the proof is
-// checked.
+// Downloads proof files from partners (peers in the shared search), for proofs.ts and proof-collector.ts. Several files
+// can be downloaded at the same time, each piece by piece from one partner, at a rate that the link's limit allows. If
+// that partner lacks the file, leaves or is too slow, the download continues from the same byte with the next one, or
+// in a later attempt. The pieces go straight to the disk. A complete file with the right hash is stored before it is
+// verified, if there is room, and all partners then get a receipt.
 import type { Journals } from "../../journals/journals.ts";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
 import { base64Length, type ProofPiece, type PublishedProof } from "../../payloads.ts";
-import type { PartialDownload, Partner } from "../events.ts";
+import type { Journal, PartialDownload, Partner, ProofAuthor, StoredProofs } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 
 /** The lowest acceptable download speed. A slower peer is replaced: its connection is too slow for the search. */
@@ -25,16 +25,21 @@ const SHARED_RATE_MS = 2_000;
 /** How many interrupted downloads stay on disk. The largest are kept. */
 const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "options" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
-	/** Whether the file is only relayed (proof-relay.ts), so that just its hash is checked. Default: false. */
-	readonly isHashOnly?: (exponent: number) => boolean;
+}
+
+/** A proof, and the journal that offers it. */
+export interface SignedProof extends PublishedProof {
+	readonly journal: Journal;
 }
 
 type OnFailure = (now: number, exponent: number, receivedBytes: number) => void;
 
 interface Download {
-	readonly proof: PublishedProof;
+	readonly proof: SignedProof;
+	readonly isHashOnly: boolean;
+	readonly onFailure: OnFailure;
 	untried: Partner[];
 	/** The partner that is sending the file. */
 	source?: Partner | undefined;
@@ -57,7 +62,9 @@ interface Download {
 
 export class ProofFetcher {
 	readonly #dependencies: Dependencies;
-	readonly #onFailure: OnFailure;
+	stored: StoredProofs = { hashes: new Set(), room: { member: 0, stranger: 0 } };
+	/** The receipts that wait for a link's rate limit. */
+	readonly #receipts = new Set<{ readonly hash: string; readonly to: Partner }>();
 	/** The downloads, by exponent. A complete download stays here until its proof has been checked. */
 	readonly #downloads = new Map<number, Download>();
 	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
@@ -67,33 +74,53 @@ export class ProofFetcher {
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
 	/**
-	 * When each running proof check began, by exponent, even if its download was aborted later. proofs.ts removes the
+	 * When each running proof check began, by exponent, even if its download was aborted later. The caller removes the
 	 * entry when the verdict arrives.
 	 */
 	readonly awaitingVerdict = new Map<number, number>();
 	/** When the next rate-limited request may be sent; infinity if none is waiting. */
 	timerAt = Number.POSITIVE_INFINITY;
 
-	/** onFailure is called when no partner could deliver the rest of a file. */
-	constructor(dependencies: Dependencies, onFailure: OnFailure) {
+	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
-		this.#onFailure = onFailure;
 	}
 
 	/** Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer wanted. */
 	restore(downloads: readonly PartialDownload[], isWanted: (hash: string) => boolean): void {
-		for (const { hash, bytes } of downloads) {
+		for (const { hash, bytes } of downloads.filter((each) => !this.isStored(each))) {
 			if (isWanted(hash)) this.#keep(hash, bytes);
 			else this.#dependencies.emit({ type: "drop-proof", hash });
 		}
 	}
 
-	start(now: number, proof: PublishedProof): void {
+	isStored({ hash }: Pick<PublishedProof, "hash">): boolean {
+		return this.stored.hashes.has(hash);
+	}
+
+	/** Whether there is room to store the file until it is verified. */
+	fits(proof: SignedProof): boolean {
+		return proof.bytes <= this.stored.room[this.#authorOf(proof)];
+	}
+
+	/** Whether a file for the exponent is being downloaded or checked. */
+	has(exponent: number): boolean {
+		return this.#downloads.has(exponent) || this.awaitingVerdict.has(exponent);
+	}
+
+	/** Whether start() may be called. Verdicts name only the exponent, so its proofs are handled one at a time. */
+	isFree({ exponent, hash }: PublishedProof): boolean {
+		return !this.has(exponent) && !this.#downloads.values().some(({ proof }) => proof.hash === hash);
+	}
+
+	/** Downloads the file unless it is on disk, and has it checked. Calls onFailure if no partner delivers it. */
+	start(now: number, proof: SignedProof, onFailure: OnFailure, { isHashOnly = false } = {}): void {
 		const storedBytes = this.#interrupted.get(proof.hash);
 		this.#interrupted.delete(proof.hash);
 		const pieces = Math.floor(Math.min(storedBytes ?? 0, proof.bytes - 1) / PROOF_PIECE_BYTES);
 		const download: Download = {
 			proof,
+			isHashOnly,
+			onFailure,
 			untried: this.#shuffledPartners(),
 			receivedBytes: pieces * PROOF_PIECE_BYTES,
 			hasPieces: storedBytes !== undefined,
@@ -104,10 +131,9 @@ export class ProofFetcher {
 			isDelivering: false,
 		};
 		this.#downloads.set(proof.exponent, download);
-		if (storedBytes !== proof.bytes) return this.#tryNextPartner(now, download);
-		// The whole file was downloaded before the restart, so go straight to checking it.
-		download.receivedBytes = storedBytes;
-		this.check(now, proof);
+		if (storedBytes !== proof.bytes && !this.isStored(proof)) return this.#tryNextPartner(now, download);
+		download.receivedBytes = proof.bytes;
+		this.#check(now, download);
 	}
 
 	/** Whether the partner currently asked for the exponent's proof file has delivered any of it. */
@@ -132,8 +158,7 @@ export class ProofFetcher {
 	 * Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means that the partner does
 	 * not have the file.
 	 */
-	onPiece(now: number, from: Partner, { hash, at, bytes = "", stored }: ProofPiece): void {
-		if (stored === true) return this.#dependencies.emit({ type: "proof-delivered", hash });
+	onPiece(now: number, from: Partner, { hash, at, bytes = "" }: ProofPiece): void {
 		for (const download of this.#downloads.values()) {
 			const { proof, source } = download;
 			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) {
@@ -145,16 +170,22 @@ export class ProofFetcher {
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
-			return this.check(now, proof);
+			return this.#check(now, download);
 		}
 	}
 
-	/** Asks the engine to check a completely downloaded file. */
-	check(now: number, { exponent, hash }: PublishedProof): void {
-		const { emit } = this.#dependencies;
-		const isHashOnly = this.#dependencies.isHashOnly?.(exponent) === true;
-		this.awaitingVerdict.set(exponent, now);
-		emit({ type: "check-proof", exponent, hash, ...(isHashOnly && { isHashOnly }) });
+	/** Notes which files are on disk, and acknowledges the downloads that have just been stored. */
+	onStored(now: number, stored: StoredProofs): void {
+		const partners = this.#dependencies.journals.partners.active();
+		for (const { proof } of this.#downloads.values()) {
+			if (stored.hashes.has(proof.hash) && !this.isStored(proof)) this.acknowledge(now, proof, partners);
+		}
+		this.stored = stored;
+	}
+
+	/** Tells the partners that this node has stored the file, so that they know that theirs is not the only copy. */
+	acknowledge(now: number, { hash }: PublishedProof, partners: readonly Partner[]): void {
+		for (const to of partners) if (!this.#sendReceipt(now, to, hash)) this.#receipts.add({ hash, to });
 	}
 
 	/** Notes that the partner is downloading from this node, so both directions must share the link's rate limit. */
@@ -168,11 +199,15 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources that have
+	 * Sends the messages that waited for the rate limit, repeats lost ones, and replaces the sources that have
 	 * disconnected or are too slow.
 	 */
 	onTimer(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
+		for (const receipt of this.#receipts) {
+			const { to, hash } = receipt;
+			if (!this.#isConnected(to) || this.#sendReceipt(now, to, hash)) this.#receipts.delete(receipt);
+		}
 		for (const download of this.#downloads.values()) {
 			const { proof, source, receivedBytes, startedAt, firstByte, requestedAt } = download;
 			if (receivedBytes === proof.bytes) continue;
@@ -189,31 +224,36 @@ export class ProofFetcher {
 		}
 	}
 
-	/**
-	 * Ends the download of a valid proof. The file stays on disk, to be served to other peers. The peer that sent it gets
-	 * an acknowledgement, so that it knows that a second copy exists.
-	 */
+	/** Ends a successful download. The file stays on disk, to be served to other peers. */
 	finish(exponent: number): void {
-		const download = this.#downloads.get(exponent);
 		this.#downloads.delete(exponent);
-		if (download?.source === undefined || !this.#isConnected(download.source)) return;
-		const { source, proof } = download;
-		// The acknowledgement sent below is a PIECE message, so count it towards the link's rate limit.
-		this.#bucketEmptyAt.set(source.link, (this.#bucketEmptyAt.get(source.link) ?? 0) + REQUEST_RATE.intervalMs);
-		const data = { hash: proof.hash, at: 0, bytes: "", stored: true } as const;
-		this.#dependencies.emit({ type: "send", to: [source], payload: { msg_type: "PIECE", data } });
 	}
 
-	/** Ends the download, if there is one, and deletes what has arrived. */
+	/** Ends the download, if there is one, and deletes what has arrived. A file that was acknowledged is kept. */
 	abort(exponent: number): void {
 		const download = this.#downloads.get(exponent);
 		this.#downloads.delete(exponent);
-		if (download?.hasPieces === true) this.#dependencies.emit({ type: "drop-proof", hash: download.proof.hash });
+		if (download?.hasPieces !== true || this.isStored(download.proof)) return;
+		this.#dependencies.emit({ type: "drop-proof", hash: download.proof.hash });
 	}
 
 	/** Deletes the partial file left by an interrupted download, if there is one. */
 	discard(hash: string): void {
 		if (this.#interrupted.delete(hash)) this.#dependencies.emit({ type: "drop-proof", hash });
+	}
+
+	#check(now: number, { proof, isHashOnly }: Download): void {
+		const { emit, options } = this.#dependencies;
+		const { exponent, hash } = proof;
+		const author = isHashOnly && options.workers === 0 ? undefined : this.#authorOf(proof);
+		this.awaitingVerdict.set(exponent, now);
+		emit({ type: "check-proof", exponent, hash, author, isHashOnly });
+	}
+
+	#authorOf({ journal }: SignedProof): ProofAuthor {
+		const { isPrivate = false, workers } = this.#dependencies.options;
+		// A node without workers trusts every key, so its trust does not set members apart.
+		return isPrivate || (journal.trust === "trusted" && workers > 0) ? "member" : "stranger";
 	}
 
 	#tryNextPartner(now: number, download: Download): void {
@@ -228,7 +268,7 @@ export class ProofFetcher {
 		this.#downloads.delete(exponent);
 		if (download.hasPieces) this.#keep(hash, download.receivedBytes);
 		if (download.receivedBytes === 0) this.discard(hash);
-		this.#onFailure(now, exponent, download.receivedBytes);
+		download.onFailure(now, exponent, download.receivedBytes);
 	}
 
 	#keep(hash: string, bytes: number): void {
@@ -248,16 +288,24 @@ export class ProofFetcher {
 	}
 
 	#requestPiece(now: number, download: Download, to: Partner): void {
+		download.requestedAt = this.#send(now, to, { hash: download.proof.hash, at: download.receivedBytes }) ? now : null;
+	}
+
+	#sendReceipt(now: number, to: Partner, hash: string): boolean {
+		return this.#send(now, to, { hash, at: 0, bytes: "", stored: true });
+	}
+
+	/** Returns false, and sets the timer, if the link's rate limit does not allow the message yet. */
+	#send(now: number, to: Partner, data: ProofPiece): boolean {
 		const emptyAt = Math.max(now, this.#bucketEmptyAt.get(to.link) ?? now);
 		const allowedAt = emptyAt - REQUEST_RATE.burstMs;
-		download.requestedAt = now < allowedAt ? null : now;
 		if (now < allowedAt) {
 			this.timerAt = Math.min(this.timerAt, allowedAt);
-			return;
+			return false;
 		}
 		const isShared = now - (this.#askedAt.get(to.link) ?? Number.NEGATIVE_INFINITY) < SHARED_RATE_MS;
 		this.#bucketEmptyAt.set(to.link, emptyAt + REQUEST_RATE.intervalMs * (isShared ? 2 : 1));
-		const data = { hash: download.proof.hash, at: download.receivedBytes };
 		this.#dependencies.emit({ type: "send", to: [to], payload: { msg_type: "PIECE", data } });
+		return true;
 	}
 }

@@ -1,5 +1,4 @@
-// Proof files on a real disk: they are sent and received in pieces, and accepted only after a
-// check.
+// Proof files on a real disk: they are sent and received in pieces, stored if there is room, and verified.
 import { createHash } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -9,7 +8,10 @@ import type { Input } from "../../../../src/search/core/events.ts";
 import { ProofFiles } from "../../../../src/daemon/compute/proofs/proof-files.ts";
 import { EngineError, type ProofVerdict } from "../../../../src/engine/engine.ts";
 import { encodeHeader } from "../../../../src/engine/proof/proof-file.ts";
+import { bytesOfTest } from "../../../../src/engine/proof-space.ts";
+import { freeDiskBytes } from "../../../../src/platform/resources.ts";
 import { PROOF_PIECE_BYTES } from "../../../../src/search/limits.ts";
+import type { ProofAuthor, StoredProofs } from "../../../../src/search/shared/events.ts";
 import { diskSkipReason, SmallDisk } from "../../../helpers/small-disk.ts";
 import { until } from "../../../helpers/until.ts";
 import { skipFor } from "../../../helpers/skip.ts";
@@ -42,6 +44,7 @@ const VERDICT: ProofVerdict = {
 
 let folder = "";
 let inputs: Input[] = [];
+let stored: StoredProofs;
 let failures: string[] = [];
 
 beforeEach(async () => {
@@ -53,7 +56,8 @@ afterEach(() => rm(folder, { recursive: true }));
 function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9): ProofFiles {
 	const verifyProof = (): Promise<ProofVerdict> =>
 		verdict instanceof Error ? Promise.reject(verdict) : Promise.resolve({ ...VERDICT, ...verdict });
-	const feed = (input: Input): void => void inputs.push(input);
+	const feed = (input: Input): void =>
+		void (input.type === "proofs-stored" ? (stored = input.stored) : inputs.push(input));
 	return new ProofFiles({
 		folder,
 		maxBytes,
@@ -111,7 +115,8 @@ test("the node's own proof is read in pieces; a missing one is empty", async () 
 	files.readPiece(3, "x".repeat(43), 0);
 	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
 	expect(await files.unsent(), "a proof that was only read may not have arrived").toEqual([EXPONENT]);
-	files.markDelivered(HASH);
+	files.markDelivered(HASH, 5002);
+	expect([await files.unexported([5002]), await files.unexported([5003])]).toEqual([[], [EXPONENT]]);
 	expect(await files.unsent()).toEqual([]);
 	files.drop(HASH);
 	await until("the proof is deleted", async () => (await readdir(folder)).length === 0);
@@ -132,24 +137,88 @@ test.each<[object, Partial<ProofVerdict> | Error]>([
 	expect(failures).toEqual(engineResult instanceof Error ? [engineResult.message] : []);
 });
 
-test("a valid received proof is sent to others, and stays if a later download with its hash is refused", async () => {
-	for (const refusal of [null, "it does not hold"]) {
-		const files = open({ refusal });
-		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES) {
-			files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
-		}
-		files.check(EXPONENT, HASH);
-		await nextInput();
-		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
-		if (refusal !== null) files.drop(HASH);
-		await until("the download is gone", async () => !(await readdir(folder)).includes(`${HASH}.part`));
-		files.readPiece(1, HASH, 0);
-		expect(await nextInput()).toEqual({
-			type: "piece-read",
-			id: 1,
-			bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
-		});
+/** Receives a proof that differs from others in its last byte, and stores it unverified. */
+async function receive(files: ProofFiles, author: ProofAuthor, lastByte = 0) {
+	const content = Buffer.from(CONTENT).fill(lastByte, CONTENT.length - 1);
+	const hash = createHash("sha256").update(content).digest("base64url");
+	files.storePiece(hash, 0, content.toString("base64url"));
+	files.keep(EXPONENT, hash, author);
+	return { hash, ...(await nextInput()) };
+}
+
+test("a stored proof is sent to others, and stays if its hash is offered for another exponent", async () => {
+	const files = open();
+	const { hash } = await receive(files, "member");
+	files.check(100_019, hash, "stranger");
+	expect(await nextInput()).toMatchObject({ verdict: { type: "false" } });
+	files.readPiece(1, hash, 0);
+	expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+	expect((await readdir(folder)).toSorted()).toEqual([`${hash}.proof`, `${hash}.waiting`]);
+});
+
+test.for(["false", "wrong-file"])("a stored proof is deleted after the verdict %s", async (type) => {
+	const files = open({ refusal: "it does not hold" });
+	const { hash } = await receive(files, "member");
+	if (type === "wrong-file") await writeFile(join(folder, `${hash}.proof`), "damaged");
+	files.check(EXPONENT, hash);
+	expect(await nextInput()).toMatchObject({ verdict: { type } });
+	expect([...stored.hashes, ...(await readdir(folder))]).toEqual([]);
+});
+
+test("a waiting proof that an export has verified is not verified again", async () => {
+	const files = open(new EngineError("the engine was asked"));
+	const { hash } = await receive(files, "member");
+	await writeFile(join(folder, `${hash}.verified`), VERDICT.res64);
+	files.check(EXPONENT, hash);
+	expect(await nextInput()).toMatchObject({ verdict: { type: "holds", res64: VERDICT.res64 } });
+});
+
+test("after a restart all waiting proofs are there, and an interrupted verification continues", async () => {
+	const files = open(new EngineError("the node is stopping"));
+	const hashes = [(await receive(files, "member", 1)).hash, (await receive(files, "stranger", 2)).hash];
+	files.check(EXPONENT, hashes[0]);
+	await nextInput();
+	const restarted = open();
+	onTestFinished(() => restarted.close());
+	expect(await restarted.restore()).toEqual([{ hash: hashes[0], bytes: CONTENT.length }]);
+	expect(stored.hashes).toEqual(new Set(hashes));
+});
+
+test("a stranger's proof gets only unused space, and no waiting proof displaces a member's or an own one", async () => {
+	const files = open({}, 3.5 * CONTENT.length);
+	const own = await addOwnProof(files);
+	const received = [];
+	for (const [index, author] of (["member", "stranger", "stranger", "member", "member"] as const).entries()) {
+		received.push(await receive(files, author, index));
 	}
+	expect(received.map(({ outcome }) => outcome)).toEqual(["kept", "kept", "failed", "kept", "failed"]);
+	expect(stored.hashes).toEqual(new Set([own, received[0].hash, received[3].hash]));
+	expect(stored.room.member).toBeLessThan(CONTENT.length);
+});
+
+test("waiting proofs leave the disk space that a test has planned to use", skipFor(skipReason), async () => {
+	const mountPoint = folder;
+	const disk = await SmallDisk.open(mountPoint, 512);
+	onTestFinished(() => disk.close());
+	folder = join(disk.folderFromOutside, "proofs");
+	try {
+		const files = open();
+		const { power } = (await files.plan(EXPONENT, 1, 3))!;
+		let count = 0;
+		while ((await receive(files, "stranger", count)).outcome === "kept") count++;
+		expect(count).toBeGreaterThan(0);
+		expect(await freeDiskBytes(folder)).toBeGreaterThan(bytesOfTest(EXPONENT, power));
+	} finally {
+		folder = mountPoint;
+	}
+});
+
+test("a proof without room is verified all the same, and is not reported as stored", async () => {
+	const files = open({}, 0);
+	files.storePiece(HASH, 0, CONTENT.toString("base64url"));
+	files.check(EXPONENT, HASH);
+	expect(await nextInput()).toMatchObject({ verdict: { type: "holds" } });
+	expect([...stored.hashes, ...(await readdir(folder))]).toEqual([]);
 });
 
 test.each([
@@ -204,7 +273,8 @@ test("if there is no space, the proofs of others are deleted first, then the old
 test("the unfinished downloads of an earlier run are listed, and can be dropped", async () => {
 	await writeFile(join(folder, "x.part"), "abc");
 	const files = open();
-	expect(files.interrupted).toEqual([{ hash: "x", bytes: 3 }]);
+	onTestFinished(() => files.close());
+	expect(await files.restore()).toEqual([{ hash: "x", bytes: 3 }]);
 	files.drop("x");
 	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
 });
@@ -256,12 +326,13 @@ test("a check shows its progress until it ends", async () => {
 				return verdict.promise;
 			},
 		},
-		feed: () => {},
+		feed: (input) => void inputs.push(input),
 		onFailure: () => {},
 	});
 	files.storePiece(HASH, 0, CONTENT.toString("base64url"));
 	files.check(EXPONENT, HASH);
 	await expect.poll(() => files.running()).toEqual([{ exponent: EXPONENT, done: 0.25, to_go: 6 }]);
 	verdict.reject(new EngineError("the process has died"));
-	await expect.poll(() => files.running()).toEqual([]);
+	await until("the check has ended", () => inputs.some(({ type }) => type === "proof-checked"));
+	expect(files.running()).toEqual([]);
 });

@@ -38,7 +38,16 @@ it.each([
 	const emit = (name: string, fields: object): void => void events.push("exponent" in fields ? fields.exponent : name);
 	const isChecked = (exponent: number): boolean => exponent === CHECKED;
 	await pruneProofs(
-		{ folder, maxBytes, workers: 1, isChecked, isShortageLasting: () => isBrief !== true, emit },
+		{
+			folder,
+			maxBytes,
+			workers: 1,
+			isChecked,
+			needsCheck: () => true,
+			isInUse: () => false,
+			isShortageLasting: () => isBrief !== true,
+			emit,
+		},
 		async () => free,
 	);
 	expect(new Set(readdirSync(folder).map((name) => Number.parseInt(name)))).toEqual(new Set(kept));
