@@ -1,5 +1,5 @@
 // Tests the rates that docs/protocol/base.md and docs/protocol/extensions.md give for each link.
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
 import { ScriptedNode, SECOND } from "../search/core/scripted-node.ts";
 import { times } from "../search/core/scripted-peers.ts";
@@ -30,12 +30,10 @@ it.for([
 	}
 });
 
-it.for(["PING", "PONG"] as const)("reads the rate for %s from KINDS", (type, { onTestFinished }) => {
-	const row = { ...KINDS[type] };
-	onTestFinished(() => void Object.assign(KINDS[type], row));
+it.for(["PING", "PONG"] as const)("reads the rate for %s from KINDS", (type) => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
-	Object.assign(KINDS[type], { rate: KINDS.KEY.rate });
+	using _rate = vi.spyOn(KINDS[type], "rate", "get").mockReturnValue(KINDS.KEY.rate);
 	times(3, () => peer.send(type, null));
 	expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
 });

@@ -53,7 +53,6 @@ export class Routines {
 
 	/** Returns the routines that are due, and schedules their next runs. Missed runs are skipped. */
 	due(now: number): Routine[] {
-		if (now < this.nextAt) return [];
 		const due: Routine[] = [];
 		for (const [routine, dueAt] of this.#dueAt) {
 			if (now < dueAt) continue;

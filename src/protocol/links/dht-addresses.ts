@@ -267,7 +267,7 @@ function isLostInLan(entry: Entry): boolean {
 }
 
 function isInLan({ udpAddress }: Entry): boolean {
-	const host = udpAddress === null ? undefined : parseAddress(udpAddress)?.host;
+	const host = parseAddress(udpAddress ?? "")?.host;
 	return host !== undefined && reachOf(host) !== "public";
 }
 

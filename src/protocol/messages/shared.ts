@@ -162,7 +162,7 @@ export function isWireRecord(wire: unknown): wire is EncodedRecord {
 
 /** Whether the value is a well-formed record whose exponent is at most `maxExponent`. */
 export function isRecordUpTo(maxExponent: number, wire: unknown): wire is WireRecord {
-	if (!Array.isArray(wire) || wire.length < 2 || wire.length > limits.MAX_RECORD_FIELDS) return false;
+	if (!Array.isArray(wire) || wire.length > limits.MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
 	if (!isCount(exponent) || exponent < 3 || exponent > maxExponent || typeof kind !== "string") {
 		return false;

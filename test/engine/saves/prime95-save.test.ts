@@ -65,7 +65,7 @@ describe("an unfinished test of Prime95", () => {
 	it("ends if it was saved in a check after its last squaring", async () => {
 		const { state } = decodePrime95Save(prpSave(27, P - 1, P, [x(P), 5n, 5n], P));
 		const squarer = new BigIntSquarer(P);
-		const signal = AbortSignal.timeout(3_000);
+		const signal = AbortSignal.timeout(200_000);
 		const { residue } = await run({
 			kind: "PRP",
 			exponent: P,

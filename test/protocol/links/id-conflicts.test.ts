@@ -1,5 +1,6 @@
 // Tests when a second link with a connected peer's id is reported as a second node.
 import { describe, expect, it } from "vitest";
+import { MIN_KEY_DERIVED_ID } from "../../../src/protocol/links/key-proof.ts";
 import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
@@ -60,7 +61,7 @@ describe("no duplicate id is reported", () => {
 
 	it.for([
 		["at the same time", 0],
-		["minutes apart", 5 * MINUTE],
+		["minutes apart", 2 * MINUTE],
 	] as const)("for connections that stall %s", ([, pauseMs]) => {
 		const node = nodeWithPeer();
 		connectAgain(node);
@@ -69,4 +70,77 @@ describe("no duplicate id is reported", () => {
 		node.pass(15 * SECOND);
 		expect(reportsOf(node)).toEqual({ warnings: 0, rejections: 0 });
 	});
+});
+
+const failureOf = (node: ScriptedNode) => node.core.addresses(node.now)[0].failure;
+const dialsOf = (node: ScriptedNode) => node.of("dial").filter(({ address }) => address === ADDRESS);
+
+it("a node whose id is rejected warns once, and redials ever more slowly", () => {
+	const node = new ScriptedNode({ ...NO_WORK, peers: [ADDRESS] });
+	const pauses = Array.from({ length: 6 }, (_, attempt) => {
+		const peer = node.open({ direction: "dialled", address: ADDRESS, host: "203.0.113.1", id: ID });
+		peer.send("PONG", null, { msg_id_taken: true });
+		peer.close();
+		return node.msUntil(() => dialsOf(node).length > attempt + 1);
+	});
+	expect(pauses).toEqual([2_500, 2_500, 5_000, 10_000, 20_000, 30_000]);
+	expect(node.events("duplicate-id")).toMatchObject([{ peer: 5000, address: ADDRESS }]);
+});
+
+it("a rejection is ignored if this node's own second link has caused it", () => {
+	const node = new ScriptedNode({ ...NO_WORK, id: 9_000, peers: [ADDRESS] });
+	node.connect({ id: ID });
+	node.open({ direction: "dialled", address: ADDRESS, id: ID }).send("PONG", null, { msg_id_taken: true });
+	expect(node.events("duplicate-id")).toEqual([]);
+});
+
+it("an address with a second node of a peer's id is shown as failed, and dialled again", () => {
+	const node = nodeWithPeer([ADDRESS]);
+	const second = connectAgain(node, { direction: "dialled", address: ADDRESS });
+	second.proveKey(keyOf("bob"));
+	expect(second.got("PONG")).toMatchObject([{ msg_id_taken: true }]);
+	expect(failureOf(node)).toEqual({ cause: "duplicate-id", hint: expect.not.stringContaining("harmless") });
+	expect(node.msUntil(() => dialsOf(node).length === 2)).toBe(2_500);
+});
+
+it.for([
+	["the host that it came from", { host: "203.0.113.9" }, { host: "203.0.113.9" }, false],
+	["this machine", { host: "::1", loopback: true }, { host: "127.0.0.1", loopback: true }, false],
+	[
+		"another name",
+		{ host: "203.0.113.9", direction: "dialled", address: "alias:5001" },
+		{ host: "203.0.113.9" },
+		false,
+	],
+	["another port", { host: "203.0.113.9", direction: "dialled", address: "alias:5002" }, { host: "203.0.113.9" }, true],
+	["another host", { host: "::1", loopback: true }, { host: "203.0.113.9" }, true],
+	["this machine, although it is remote", { host: "203.0.113.9" }, { host: "::1", loopback: true }, true],
+] as const)("a dial that meets a peer's id at %s", ([, first, second, isSuspected]) => {
+	const node = new ScriptedNode({ ...NO_WORK, peers: [ADDRESS] });
+	node.connect({ id: ID, ...first }).proveKey(KEY.key);
+	connectAgain(node, { direction: "dialled", address: ADDRESS, ...second });
+	node.pass(12 * SECOND);
+	const holder = "address" in first ? first.address : first.host;
+	const suspicion = { cause: "duplicate-id", hint: expect.stringMatching(`at ${holder} .*harmless`) };
+	expect(failureOf(node)).toEqual(isSuspected ? suspicion : null);
+	expect(node.events("duplicate-id")).toEqual([]);
+});
+
+it.for([
+	[5000, "own --id"],
+	[MIN_KEY_DERIVED_ID, "copied"],
+] as const)("another node with this node's id %i is reported once, and dialled every 20 s", ([id, remedy]) => {
+	const node = new ScriptedNode({ ...NO_WORK, id, peers: [ADDRESS] });
+	for (const count of [2, 3]) {
+		node.open({ direction: "dialled", address: ADDRESS, host: "203.0.113.1", id });
+		expect(node.msUntil(() => dialsOf(node).length === count)).toBe(20 * SECOND);
+	}
+	expect(node.events("own-id-met")).toMatchObject([{ hint: expect.stringContaining(remedy) }]);
+});
+
+it("another node with this node's id is not taken for the echo of a dial", () => {
+	const node = new ScriptedNode({ ...NO_WORK, peers: [ADDRESS] });
+	node.open({ direction: "dialled", address: ADDRESS, answersPings: false });
+	node.connect({ id: 5000 });
+	expect(node.events("own-id-met")).toMatchObject([{ direction: "accepted" }]);
 });

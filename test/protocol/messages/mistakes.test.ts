@@ -1,7 +1,7 @@
 // Tests the hints for typical mistakes of nodes written in other languages. They appear in the log,
 // so their exact wording is public.
 import { expect, it } from "vitest";
-import { mistakeIn, mistakeInRest, parseMessage } from "../../../src/protocol/messages/parse.ts";
+import { isHttp, mistakeIn, mistakeInRest, parseMessage } from "../../../src/protocol/messages/parse.ts";
 
 const PING = { msg_type: "PING", msg_id: 1, msg_forwarder: 5_002, msg_originator: 5_002, ttl: 0, data: null };
 const LINE = JSON.stringify(PING);
@@ -36,4 +36,8 @@ it("gives no hint for unknown mistakes", () => {
 	expect(mistakeInRest(LINE)).toMatch(/no newline/);
 	expect(mistakeInRest(LINE + LINE)).toMatch(/newline/);
 	expect(["", LINE.slice(0, -1), "GET / HTTP/1.1"].map(mistakeInRest)).toEqual([undefined, undefined, undefined]);
+});
+
+it("recognises HTTP in both directions, but not a line that only mentions it", () => {
+	expect(["GET / HTTP/1.1", "HTTP/1.1 400 Bad Request", "{HTTP/1.1"].map(isHttp)).toEqual([true, true, false]);
 });

@@ -85,6 +85,14 @@ describe("a large lease", () => {
 		expect(older[0]!.got("HAVE")[0]!.data).toMatchObject({ ...CURRENT, version: 2 });
 	});
 
+	it("still reaches a partner whose later HAVEs do not repeat its limit", () => {
+		const node = new ScriptedNode(ONLY_LARGE);
+		const partner = node.partner(CURRENT);
+		partner.have();
+		node.pass(SECOND);
+		expect(blocksAt(partner)).toContain(LARGE - 1);
+	});
+
 	it("is left out when leases are forwarded to an older partner", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [sender, older, current] = [node.partner(CURRENT), node.partner(), node.partner(CURRENT)];

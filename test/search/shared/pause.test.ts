@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { DAY, HOUR, MINUTE, ScriptedNode, SECOND } from "../core/scripted-node.ts";
-import { OPEN, type Peer, proof, proofBytes, prp } from "../core/scripted-peers.ts";
+import { ll, OPEN, type Peer, PRIME_RESIDUE, proof, proofBytes, prp } from "../core/scripted-peers.ts";
 
 const [A, B] = OPEN as [number, number];
 const leasedBy = (peer: Peer): unknown => peer.got("LEASE").at(-1)?.data[0].cells;
@@ -54,7 +54,7 @@ it("a node that is paused as it starts releases the lease of its last run, even 
 	node.restart({ isCrash: true, loadsLate: true });
 	node.feed({ type: "pause", isPaused: true });
 	node.load();
-	node.pass(2 * MINUTE);
+	node.jump(2 * HOUR);
 	expect(leasedBy(node.partner())).toEqual([]);
 	expect([node.tests, reservedBy(node)]).toEqual([[], [A]]);
 });
@@ -105,4 +105,47 @@ it("names the nodes whose leases keep it from exiting", () => {
 	expect(node.core.exitObstacle).toBeNull();
 	node.finish(A);
 	expect(node.core.exitObstacle).toEqual({ type: "leases", keys: [ann.key] });
+});
+
+it("a solo search rests during a pause, and continues right after it", () => {
+	const node = new ScriptedNode({ search: "alone", from: A, generateEveryMs: 10 * SECOND });
+	node.pass(15 * SECOND);
+	expect(node.tests).toEqual([A]);
+	node.feed({ type: "pause", isPaused: true });
+	expect(node.tests).toEqual([]);
+	node.feed({ type: "pause", isPaused: false });
+	expect(node.tests).toEqual([A]);
+});
+
+it("a solo search does not begin during a pause", () => {
+	const node = new ScriptedNode({ search: "alone", from: A, generateEveryMs: 10 * SECOND });
+	node.feed({ type: "pause", isPaused: true });
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([]);
+});
+
+it("a paused node does not leave without its check of another node's result", () => {
+	const prime = 756_839;
+	const node = new ScriptedNode({ secondsPerTest: 600, searches: false });
+	node.trusted("ann").publish(ll(prime, PRIME_RESIDUE));
+	node.search();
+	node.pass(MINUTE);
+	expect(node.tests).toEqual([prime]);
+	node.progress.set(prime, 0.5);
+	node.feed({ type: "pause", isPaused: true });
+	node.feed({ type: "leave", isLeaving: true });
+	node.pass(2 * MINUTE);
+	expect(node.core.exitObstacle).toEqual({ type: "tests" });
+});
+
+it("a paused node does not exit without its test when another node finishes the range", () => {
+	const { node } = inLongTest();
+	const ann = node.trusted("ann");
+	node.progress.set(A, 0.9);
+	node.pass(MINUTE);
+	node.feed({ type: "pause", isPaused: true });
+	ann.publish(ll(A));
+	node.pass(2 * MINUTE);
+	expect(node.events("range-settled")).toHaveLength(1);
+	expect(node.core.exitObstacle).toEqual({ type: "tests" });
 });

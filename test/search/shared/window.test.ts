@@ -1,5 +1,6 @@
 // Tests which blocks a node considers when it takes work.
 import { expect, it } from "vitest";
+import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { chooseAtRandom } from "../../../src/search/shared/work/free-blocks.ts";
 import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
@@ -155,4 +156,18 @@ it("for very long tests it chooses a block of an untrusted key only if there is 
 	const [free, contested] = [0, null].map((age, index) => ({ start: index, end: 0, open: [], age }));
 	expect(chooseAtRandom([contested!, free!], () => 0)).toEqual(free);
 	expect(chooseAtRandom([contested!], () => 0)).toEqual(contested);
+});
+
+it("the more partners a node has, the further above the lowest free block it may begin", () => {
+	const highestStart = (partners: number): number =>
+		Math.max(
+			...times(8, (index) => {
+				const node = new ScriptedNode({ from: 10_000, key: keyOf(`node ${index}`) });
+				times(partners, () => node.partner());
+				node.pass(SECOND);
+				return node.blocks[0]!;
+			}),
+		);
+	expect(highestStart(0)).toBeLessThanOrEqual(10_150);
+	expect(highestStart(12)).toBeGreaterThan(10_300);
 });
