@@ -13,7 +13,8 @@ const REPORT_AFTER_MS = 2_000;
  * while it talks to GIMPS's server.
  */
 const ADVISE_AFTER_MS = 600_000;
-const POLL_INTERVAL_MS = 50;
+/** The pause between attempts grows, because a lock that a crash has left behind can stay for days. */
+const POLL = { firstMs: 50, factor: 1.1, maxMs: 1_000 };
 /**
  * The name written into our lock files. Only one gimps-node works in a folder at a time, so an existing lock with this
  * name was left by a killed process.
@@ -41,9 +42,9 @@ export async function withFileLock<T>(
 		{ afterMs: REPORT_AFTER_MS, text: `waiting for another program to delete ${lock}` },
 		{ afterMs: ADVISE_AFTER_MS, text: `${lock} is still there: delete it if no program is using ${path}` },
 	];
-	while (!tryLock(lock)) {
+	for (let pauseMs = POLL.firstMs; !tryLock(lock); pauseMs = Math.min(POLL.factor * pauseMs, POLL.maxMs)) {
 		if (notices[0] !== undefined && performance.now() - started > notices[0].afterMs) log(notices.shift()!.text);
-		await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
+		await sleep(pauseMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
 	}
 	try {
 		return await action();
