@@ -22,9 +22,13 @@ export interface Sighting {
 	readonly leaseEnd: number | undefined;
 }
 
-type Presence = Pick<Machine, "isConnected" | "isPresent" | "idleSeconds" | "lastContact">;
+type Presence = Pick<
+	Machine,
+	"isConnected" | "wasConnected" | "isPresent" | "idleSeconds" | "silentSeconds" | "lastContact"
+>;
 
 interface Contact extends Sighting {
+	readonly wasConnected: boolean;
 	readonly idleSince: number | null;
 	/**
 	 * The expiry time of a lease that the member may have taken before it disconnected. Such a lease does not show that
@@ -54,6 +58,7 @@ export class Contacts {
 			return {
 				...sighting,
 				lastSign: Math.max(sighting.lastSign, isRenewed ? now : 0, old?.lastSign ?? 0),
+				wasConnected: isConnected || old?.wasConnected === true,
 				idleSince: isConnected && leaseEnd === undefined ? (old?.idleSince ?? now) : null,
 				staleLeaseEnd: isStale ? leaseEnd : old?.staleLeaseEnd,
 			};
@@ -63,11 +68,14 @@ export class Contacts {
 	}
 }
 
-function presenceOf(now: number, { isConnected, lastSign, leaseEnd, staleLeaseEnd, idleSince }: Contact): Presence {
+function presenceOf(now: number, contact: Contact): Presence {
+	const { isConnected, wasConnected, lastSign, leaseEnd, staleLeaseEnd, idleSince } = contact;
 	return {
 		isConnected,
+		wasConnected,
 		isPresent: isConnected || (leaseEnd !== undefined && leaseEnd !== staleLeaseEnd),
 		idleSeconds: now - (idleSince ?? now),
+		silentSeconds: lastSign === 0 ? 0 : now - lastSign,
 		lastContact: lastSign === 0 ? null : lastSign,
 	};
 }
