@@ -31,6 +31,8 @@ export const SLACK_MS = 1_500;
 export const JITTER_MS = 2_000;
 /** A measured period may differ from the configured one by these factors, in addition to SLACK_MS. */
 export const PERIOD_FACTOR = { min: 0.6, max: 1.4 } as const;
+/** If a timer of the judge is this late, the judge was suspended, and its fake peers have been silent for too long. */
+const SUSPENDED_MS = RESPONSE_MS;
 /** How long a restart waits for the killed program to release its port. */
 const PORT_RELEASE_MS = 5_000;
 /** The longest pause between two polls. The times in the transcript do not depend on polling. */
@@ -101,6 +103,7 @@ export class Trial {
 	readonly #dependencies: TrialDependencies;
 	#highestId: number;
 	#lowestId: number;
+	#wasSuspended = false;
 
 	constructor(options: TrialOptions, dependencies: TrialDependencies) {
 		this.#options = options;
@@ -235,6 +238,7 @@ export class Trial {
 				return { is: "failed", reason: `the node ${this.process.ending}`, conversation };
 			}
 			if (!(error instanceof CheckFailure)) throw error;
+			if (this.#wasSuspended) return { is: "not reached", reason: "the judge was suspended; run it again" };
 			// Mention any beginner's mistake seen on a link, such as a missing newline, since it probably caused the failure.
 			const [mistake] = this.peers.flatMap(({ links }) => links).flatMap((link) => link.mistake ?? []);
 			return {
@@ -291,8 +295,11 @@ export class Trial {
 		return result;
 	}
 
-	wait(ms: number): Promise<void> {
-		return this.#dependencies.sleep(Math.max(ms, 0));
+	async wait(ms: number): Promise<void> {
+		const { now, sleep } = this.#dependencies;
+		const dueAt = now() + Math.max(ms, 0);
+		await sleep(Math.max(ms, 0));
+		this.#wasSuspended ||= now() - dueAt > SUSPENDED_MS;
 	}
 
 	/** Returns the milliseconds from now until a time on the clock of the transcript. */

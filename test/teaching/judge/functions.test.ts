@@ -6,7 +6,7 @@ import { type CheckId, TRIALS } from "../../../src/teaching/judge/checks.ts";
 import { answering } from "../../../src/teaching/judge/levels/messages.ts";
 import * as peers from "../../../src/teaching/judge/levels/peers.ts";
 import { catchingUp, gossiping, handingOver } from "../../../src/teaching/judge/levels/primes.ts";
-import { RESPONSE_MS } from "../../../src/teaching/judge/trial.ts";
+import { RESPONSE_MS, type Scenario, Trial } from "../../../src/teaching/judge/trial.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
 import { judgeFunction, type Lag } from "./simulated.ts";
 import type { Action, Message, Respond, State } from "../../../src/protocol/respond.ts";
@@ -130,4 +130,32 @@ const MISTAKES: readonly (readonly [name: string, respond: Respond, breaks: read
 
 test.each(MISTAKES)("%s", async (_, respond, breaks) => {
 	expect((await failures(respond)).failed).toEqual(breaks);
+});
+
+test("a peer that has dialled twice keeps its later link alive, like a real one", async () => {
+	let gapsMs: number[] = [];
+	const observed: Scenario = async (trial) => {
+		await peers.linking(trial);
+		const peer = trial.peers.find(({ links }) => links[0]?.answersPings === false)!;
+		const pings = peer.entries.filter(
+			({ by, link, text }) => by === "judge" && link === peer.link.number && text.includes("PING"),
+		);
+		gapsMs = pings.slice(1).map(({ at }, index) => at - pings[index]!.at);
+	};
+	await judgeFunction(undefined, [observed]);
+	expect(gapsMs).not.toEqual([]);
+	expect(Math.max(...gapsMs)).toBeLessThan(5_000);
+});
+
+test.each([
+	[0, "failed"],
+	[20_000, "not reached"],
+])("after the judge was suspended for %i ms, a missing answer counts as %s", async (lateMs, is) => {
+	let now = 0;
+	const outcomes: object[] = [];
+	const clock = { now: () => now, sleep: async (ms: number) => void (now += ms + lateMs), pollIntervalMs: 50 };
+	const trial = new Trial({ periods: {}, onOutcome: (_, outcome) => outcomes.push(outcome) } as never, clock as never);
+	trial.processes.push({ ending: null } as never);
+	await trial.checkEventually("pong", () => false, RESPONSE_MS, "no PONG");
+	expect(outcomes).toMatchObject([{ is }]);
 });
