@@ -29,18 +29,21 @@ const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
 export class Grader {
 	readonly #processes = new Map<Language, ChildProcess>();
 
-	/** Grades one submission. Calls must not overlap. Rejects with a GradingError. */
-	grade(submission: Submission | Unreadable): Promise<Report> {
-		return gradeWith(submission, (job) => this.#run(job));
+	/**
+	 * Grades one submission. Calls must not overlap. Rejects with a GradingError. `signal` ends the check early, with a
+	 * meaningless report, and keeps the child process ready for the next one.
+	 */
+	grade(submission: Submission | Unreadable, signal?: AbortSignal): Promise<Report> {
+		return gradeWith(submission, (job) => this.#run(job, signal));
 	}
 
 	/**
 	 * Adds hints to a report. Finding them means trying out fixes on the student's code, which is slow and may hang, so
 	 * it is done in a separate run that cannot change the grade.
 	 */
-	async withHints(submission: Submission | Unreadable, report: Report): Promise<Report> {
+	async withHints(submission: Submission | Unreadable, report: Report, signal?: AbortSignal): Promise<Report> {
 		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;
-		const run = await this.#run({ submission, wantsHints: true, failedRoutines: [] });
+		const run = await this.#run({ submission, wantsHints: true, failedRoutines: [] }, signal);
 		return { ...report, hints: run.report.hints };
 	}
 
@@ -54,7 +57,7 @@ export class Grader {
 		await Promise.all(children.map(end));
 	}
 
-	async #run(job: Job): Promise<Run> {
+	async #run(job: Job, signal?: AbortSignal): Promise<Run> {
 		const { language } = job.submission;
 		let child = this.#processes.get(language);
 		if (child?.connected !== true) {
@@ -64,7 +67,7 @@ export class Grader {
 		let run: Run | undefined;
 		try {
 			keepAlive(child, true);
-			run = await runIn(child, job);
+			run = await runIn(child, job, signal);
 			return run;
 		} finally {
 			if (run?.isReusable === true) keepAlive(child, false);
@@ -76,7 +79,7 @@ export class Grader {
 	}
 }
 
-function runIn(child: ChildProcess, job: Job): Promise<Run> {
+function runIn(child: ChildProcess, job: Job, abandoned?: AbortSignal): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
 	let running: string | undefined;
 	let isOutOfMemory = false;
@@ -102,7 +105,11 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 	child.on("message", onMessage).on("error", onError).on("close", onClose);
 	// Ignore a failure to send the job: the child's "error" or "close" event reports the cause.
 	child.send(job, () => {});
+	const abandon = (): void => void child.send("abandon", () => {});
+	if (abandoned?.aborted === true) abandon();
+	abandoned?.addEventListener("abort", abandon);
 	return promise.finally(() => {
+		abandoned?.removeEventListener("abort", abandon);
 		child.stderr?.off("data", onOutput);
 		child.off("message", onMessage).off("error", onError).off("close", onClose);
 	});

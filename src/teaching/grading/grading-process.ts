@@ -37,12 +37,16 @@ const THREAD_END_TIMEOUT_MS = 2_000;
 const MEMORY_POLL_INTERVAL_MS = 50;
 
 let snapshot: PythonSnapshot | undefined;
+/** Whether the parent no longer needs the result of the current job. */
+let isAbandoned = false;
 
 // Ignore Ctrl-C, which the parent handles. When the parent disconnects, exit by SIGKILL, because process.exit() would
 // wait for a stuck thread.
 process.on("SIGINT", () => {});
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
-process.on("message", (job: Job) => {
+process.on("message", (job: Job | "abandon") => {
+	isAbandoned = job === "abandon";
+	if (job === "abandon") return;
 	grade(job).then(
 		(run) => send({ type: "done", run }),
 		(error: unknown) => send({ type: "broken", reason: error instanceof GradingError ? error.message : String(error) }),
@@ -58,10 +62,13 @@ async function grade(job: Job): Promise<Run> {
 	const maxResidentBytes = process.memoryUsage.rss() + MAX_THREAD_BYTES;
 	const thread = startThread({ job, snapshot });
 	if (snapshot !== undefined) thread.once("message", (returned: PythonSnapshot) => (snapshot = returned));
+	let hasEntered = false;
 	let timer: NodeJS.Timeout | undefined;
 	const start = ({ onMessage, onCrash, onOutOfMemory }: WorkerListener): void => {
 		timer = setInterval(() => {
 			if (process.memoryUsage.rss() > maxResidentBytes) onOutOfMemory();
+			// End an abandoned job as if it had finished, but only after the thread has handed Python's snapshot back.
+			if (isAbandoned && hasEntered) onMessage({ type: "findings", findings: {} });
 		}, MEMORY_POLL_INTERVAL_MS);
 		thread.on("message", onMessage);
 		thread.on("error", (error: unknown) => {
@@ -71,7 +78,10 @@ async function grade(job: Job): Promise<Run> {
 		});
 		thread.on("exit", (code) => onCrash(`it exited with code ${code}`));
 	};
-	const onEnter = (name: string): void => send({ type: "entered", name });
+	const onEnter = (name: string): void => {
+		hasEntered = true;
+		send({ type: "entered", name });
+	};
 	const run = await supervise(job.submission, { start, elapsedMs: startWorkClock(() => process.cpuUsage()), onEnter });
 	clearInterval(timer);
 	const hasEnded =
