@@ -1,5 +1,6 @@
 // Builds the components that observe a node's peers for `status` and the dashboard. They track display names (labels),
 // machines that run with a copy of the same key (clones), and connections that keep dropping.
+import { isLoopback, parseAddress } from "../../common/address.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
@@ -43,7 +44,11 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 	const clones = new Clones(self.id, now, (peer, hint) => emit("clone-found", { peer, hint }));
 	const unstableLinks = new UnstableLinks();
 	const observeAndEmit: Emit = (name, fields) => {
-		if (name === "link-opened") unstableLinks.onOpened(now(), (fields as NodeEvents["link-opened"]).peer);
+		if (name === "link-opened") {
+			const { peer, address } = fields as NodeEvents["link-opened"];
+			// No network can break a link within this machine. It ends because its user stops, resets or cuts off a node.
+			if (!isLoopback(parseAddress(address)?.host ?? "")) unstableLinks.onOpened(now(), peer);
+		}
 		if (name === "link-closed") {
 			const { peer, reason, still_linked: isStillLinked } = fields as NodeEvents["link-closed"];
 			if (isStillLinked !== true) unstableLinks.onClosed(now(), peer, reason);
