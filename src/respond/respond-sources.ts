@@ -33,16 +33,16 @@ export class SourceFiles {
 	}
 
 	/**
-	 * Whether any watched file has changed since the last call. A missing file counts as unchanged, since an editor may
-	 * be replacing it.
+	 * Whether any watched file has changed since the last call. A missing file counts as changed only when it returns,
+	 * since an editor may be replacing it.
 	 */
 	hasChanged(): boolean {
 		let hasChanged = false;
 		for (const [path, before] of this.#stamps) {
 			// Pick up new dependencies, because the user's function may call require() long after its file was loaded.
 			for (const { filename } of requireCache[path]?.children ?? []) this.addImport(filename);
-			const stamp = stampOf(path) ?? before;
-			hasChanged ||= stamp !== before;
+			const stamp = stampOf(path);
+			hasChanged ||= stamp !== undefined && stamp !== before;
 			this.#stamps.set(path, stamp);
 		}
 		return hasChanged;

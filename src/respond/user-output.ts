@@ -9,9 +9,9 @@ import type { Message } from "../protocol/respond.ts";
 import type { RespondState } from "../status/observations.ts";
 
 /**
- * How many lines of the user's output are kept in each group. Errors form one group. Printed lines and the node's
- * notices form two each: those about a PRIME, and all others. LINE_RATE also applies per group, so that printing on
- * every PING cannot crowd out the rest.
+ * How many lines of the user's output are kept in each group. Errors form one group. Printed lines, refused sends
+ * and the node's notices form two each: those about a PRIME, and all others. LINE_RATE also applies per group, so that
+ * printing on every PING cannot crowd out the rest.
  */
 const MAX_LINES = 40;
 const LINE_RATE = { burst: 30, perSecond: 10 };
@@ -67,7 +67,12 @@ export class UserOutput {
 		this.onNewNotice(shorten(text, MAX_TEXT_LENGTH));
 	}
 
-	#add(kind: "error" | "printed" | "notice", text: string, message: Message | null): void {
+	/** Records that a "send" action was invalid. The line is both an error and a notice. */
+	addRefusal(text: string, message: Message | null): void {
+		this.#add("refusal", text, message);
+	}
+
+	#add(kind: "error" | "refusal" | "printed" | "notice", text: string, message: Message | null): void {
 		const now = performance.now();
 		const name = kind !== "error" && message?.msg_type === "PRIME" ? `${kind} on PRIME` : kind;
 		const group = this.#groups.get(name) ?? { lines: [], rate: new TokenBucket(now, LINE_RATE), omitted: 0 };
@@ -82,8 +87,8 @@ export class UserOutput {
 				group.omitted === 0
 					? stripVTControlCharacters(shorten(text, MAX_TEXT_LENGTH))
 					: `(too much output: ${plural(group.omitted, "line")} omitted)`,
-			is_error: kind === "error",
-			...(kind === "notice" && { is_notice: true }),
+			is_error: kind === "error" || kind === "refusal",
+			...((kind === "notice" || kind === "refusal") && { is_notice: true }),
 			message: message && {
 				msg_type: message.msg_type,
 				msg_id: message.msg_id,

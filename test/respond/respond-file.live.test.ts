@@ -106,19 +106,6 @@ const invalidAnswers: readonly [what: string, answer: unknown, message: Message,
 	["an unknown action", [{ do: "forward" }], ping, /no such action/],
 	["hear for an unrelated node", [{ do: "hear", peer: 9 }], prime, /only the forwarder/],
 	["hear for the node itself", [{ do: "hear", peer: 5_001 }], prime, /only the forwarder/],
-	[
-		"an incomplete message",
-		[{ do: "send", to: [5_002], message: { msg_type: "PONG" } }],
-		ping,
-		/not a valid message: bad-field/,
-	],
-	[
-		"a message of a later protocol",
-		[{ do: "send", to: [5_002], message: { ...ping, msg_type: "HAVE" } }],
-		ping,
-		/is not/,
-	],
-	["a receiver that is not a number", [{ do: "send", to: "all", message: ping }], ping, /list of node ids/],
 	["believe in response to a PING", [{ do: "believe", exponent: 13, sender: 5_002 }], ping, /only a PRIME/],
 	["believe with NaN as the exponent", [{ do: "believe", exponent: Number.NaN, sender: 5_002 }], prime, /numbers/],
 ];
@@ -134,6 +121,22 @@ it.each(invalidAnswers)(
 		expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
 	},
 );
+
+it.each([
+	["PRIME not sent: ttl is -1", { message: { ...prime, ttl: -1 } }, /^{.*} is not a valid message: bad-field ttl$/],
+	["PONG not sent: msg_forwarder is missing", { message: { msg_type: "PONG" } }, /not a valid message: bad-field/],
+	['message not sent: msg_type is "pong"', { message: { ...ping, msg_type: "pong" } }, /is not a PING/],
+	["message not sent: message is missing", { message: undefined }, /not a valid message/],
+	['PING not sent: to is "all"', { to: "all" }, /list of node ids/],
+])("an invalid send costs only that send: %s", (text, fields, reason) => {
+	const problems: object[] = [];
+	const valid = [{ do: "remember" }, { do: "send", to: [5_002], message: ping }];
+	const actions = [{ ...valid[1], ...fields }, ...valid];
+	const respond = guarded((() => actions) as Respond, "mine.ts", (problem) => problems.push(problem));
+	expect(respond(state, prime)).toEqual(valid);
+	expect(respond.output.state().output).toMatchObject([{ text, is_error: true }]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
+});
 
 it("a hole in the list of actions, as a doubled comma leaves it, is not a valid answer", () => {
 	const problems: object[] = [];

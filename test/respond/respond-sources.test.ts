@@ -1,5 +1,5 @@
-// The nodes of an assignment are reset once they all report the same version of the student's file.
-import { chmodSync, mkdtempSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+// When a node reloads the user's file, and which version it reports to its cluster.
+import { chmodSync, mkdtempSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -20,4 +20,9 @@ test("the version of a file changes only together with a reload", () => {
 	utimesSync(file, 1e9, 1e9);
 	expect(sources.hasChanged()).toBe(true);
 	expect(sources.changedAt).not.toBe(version);
+	renameSync(file, `${file}.old`);
+	expect(sources.hasChanged()).toBe(false);
+	// A load may have failed while the file was missing.
+	renameSync(`${file}.old`, file);
+	expect(sources.hasChanged()).toBe(true);
 });

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { readState } from "../../src/status/reading.ts";
 import type { Message } from "../../src/status/message-entries.ts";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
-import { connectivityOf, findMiscredited } from "../../src/web/model/agreement.ts";
+import { connectivityOf, findMiscredited, hasFalseCredit } from "../../src/web/model/agreement.ts";
 import { LogView } from "../../src/web/model/log-view.ts";
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
@@ -153,12 +153,12 @@ test("real calls are judged by the rules, also if the function mistakes a new me
 	expect(calls.map(({ mistake }) => mistake?.should)).toEqual([
 		undefined,
 		"send a PONG to 3, since it is not a duplicate",
-		"mark 2 as alive, and do nothing else",
+		"mark 2 as alive, and do nothing else, since the message is a duplicate",
 	]);
 	expect(calls[1]!.situation).toContain("had the same msg_id");
 });
 
-test("a message that arrives again after a restart of the node is new", () => {
+test("a message that arrives again after a restart or a reset of the node is new", () => {
 	const pong = { msg_type: "PONG", msg_id: 9, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null };
 	const actions = [{ do: "hear", peer: 2 }, { do: "remember" }, { do: "send", to: [2], message: pong }];
 	const ping = received("PING", 7, { call: { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions } });
@@ -166,6 +166,10 @@ test("a message that arrives again after a restart of the node is new", () => {
 	node.addEntries("second boot", 2, [ping, ping]);
 	const rules = [...checkCalls(node.entries).values()].map(({ mistake }) => mistake?.rule);
 	expect(rules).toEqual([undefined, undefined, "duplicate"]);
+	const afterReset = { ...ping, call: { ...ping.call, resets: 1 } };
+	expect(
+		[...checkCalls(recordOf([ping, afterReset]).entries).values()].flatMap(({ violations }) => violations),
+	).toEqual([]);
 });
 
 test("a call that threw is explained by its exception", () => {
@@ -174,4 +178,31 @@ test("a call that threw is explained by its exception", () => {
 	const message = { msg_type: "PING", msg_id: 8, msg_originator: 2, msg_forwarder: 2, ttl: entries[0].ttl };
 	const error = { kind: "output", is_error: true, text: "TypeError", message };
 	expect([...checkCalls([error, ...entries]).values()].map((each) => each.error)).toEqual([undefined, "TypeError"]);
+});
+
+const copy = (msg_forwarder: number, msg_originator: number, ttl: number, decision = "accepted") =>
+	received("PRIME", 1, { msg_forwarder, msg_originator, ttl, decisions: [{ decision, exponent: 61 }] });
+
+// Node 1 has found the prime. Each row has the credited finder and the log of node 2, and then those of node 3.
+test.each<[string, boolean, ...[number, ...object[]][]]>([
+	["a tie", false, [2, copy(1, 1, 2, "known")], [2, copy(2, 2, 2), copy(2, 1, 1, "known")]],
+	["a find during the check of a rival's", false, [2, copy(1, 1, 2, "checking")], [2, copy(2, 2, 2)]],
+	["isolated finders", false, [2], [3]],
+	["a finder that was reset and has caught up", false, [1, copy(1, 1, 0)], [2, copy(2, 2, 0)]],
+	["credit for the forwarder", true, [1], [2, copy(2, 1, 1)]],
+	["credit for oneself", true, [2, copy(1, 1, 2)], [1, copy(2, 1, 1)]],
+	["a copy that is forwarded as one's own", true, [1, copy(1, 1, 2)], [2, copy(2, 2, 1)]],
+])("false credit in %s: %s", (_, expected, ...logs) => {
+	const nodes = logs.map(([finder, ...entries], index) => {
+		const node = new NodeRecord(index, "url", index + 2);
+		node.addEntries("boot", entries.length, entries);
+		node.setState({
+			id: node.id,
+			biggest_prime: 61,
+			biggest_prime_sender: finder,
+			respond: { fields: [], output: [] },
+		});
+		return node;
+	});
+	expect(hasFalseCredit(nodes, 61)).toBe(expected);
 });

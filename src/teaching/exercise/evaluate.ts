@@ -16,7 +16,7 @@ import { emptyTrace, type Trace } from "./trace.ts";
 
 interface Run {
 	readonly trace: Trace;
-	/** The first call of the student's code that threw an error, if any. */
+	/** The first call of the student's code that threw an error or, if no rule fails, made an invalid send. */
 	readonly failed: CallRecord | null;
 	/** What the student's file printed while it was loading. */
 	readonly printedAtLoad: readonly string[];
@@ -72,7 +72,12 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 	const program = new Program(loaded, observer);
 	let result: Result | ChallengeResult;
 	if (task === "challenge") {
-		result = { type: "score", ...runChallenge(program), failed: program.firstFailed, printedAtLoad };
+		result = {
+			type: "score",
+			...runChallenge(program),
+			failed: program.firstFailed ?? program.firstRefused,
+			printedAtLoad,
+		};
 	} else {
 		const verdict = checkRules(program, source.language);
 		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
@@ -84,7 +89,7 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 			grade: gradeOf(verdict.statuses),
 			repair: isWorthRepairing ? await findRepair(source, verdict, loadCopy) : null,
 			trace,
-			failed: program.firstFailed,
+			failed: program.firstFailed ?? (verdict.evidence === null ? program.firstRefused : null),
 			printedAtLoad,
 		};
 	}

@@ -3,6 +3,7 @@
 // happened and reminds the student of the protocol, but never guesses at the cause.
 import type { Message, Prime } from "../../protocol/respond.ts";
 import { type Case, isDuplicate } from "./cases.ts";
+import { explainError } from "./errors.ts";
 import type { CallRecord } from "./program.ts";
 import type { RuleId } from "./rules.ts";
 import { nameOf, namesOf } from "./words.ts";
@@ -77,6 +78,13 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 			`A peer is evicted once time.time() is more than ${STALE_AFTER_SECONDS} seconds past its stored timestamp.`,
 		);
 	});
+}
+
+/** Reports an invalid PING or PONG. For a copy of a PRIME, violationsOf() compares every field anyway. */
+export function violationsOfSends({ input, earlier }: Case, { refused }: CallRecord): Violation[] {
+	const isAnswer = typeof input !== "string" && input.msg_type === "PING" && earlier.length === 0;
+	if (!isAnswer && input !== "send_pings_to_everyone") return [];
+	return refused.map(({ reason }) => broken(isAnswer ? "pong" : "ping", "send a valid message", explainError(reason)));
 }
 
 export function effectsOf(actions: CallRecord["actions"]) {
@@ -231,7 +239,8 @@ function* checkIgnored(
 	{ alive, sent }: Effects,
 	reminder: string,
 ): Violations {
-	const should = `mark ${nameOf(sender)} as alive, and do nothing else`;
+	const cause = rule === "duplicate" ? "the message is a duplicate" : "its own message counts as a duplicate";
+	const should = `mark ${nameOf(sender)} as alive, and do nothing else, since ${cause}`;
 	if (sent.length > 0 || alive.some((peer) => peer !== sender)) yield broken(rule, should, reminder);
 	if (!alive.includes(sender)) {
 		yield broken(

@@ -190,6 +190,8 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 		{ label: "Your code", text: `${describeActions(call)}.` },
 		{ label: "It should", text: `${violations.find((violation) => violation.rule === rule)!.should}.` },
 	];
+	const [refusal] = call.refused;
+	if (refusal !== undefined) rows.push({ label: "Note", text: `${refusal.summary}. ${explainError(refusal.reason)}` });
 	if (contrast !== "") rows.push({ label: "Compare", text: `The rule passes ${contrast}.` });
 	if (assigned.length > 0) {
 		const fields = listOf(assigned.map((name) => `state.${name}`));

@@ -1,7 +1,8 @@
 // The hints that a student can ask for when a rule fails, from least to most revealing: what the protocol requires,
 // where the mistake is (if repair.ts has found it), and what to write.
 import type { Evidence } from "./check-rules.ts";
-import { type Code, type Language, withoutComments } from "./languages.ts";
+import { withoutComments } from "../../respond/source-text.ts";
+import type { Code, Language } from "./languages.ts";
 import type { Repair } from "./repair.ts";
 import type { RuleId } from "./rules.ts";
 

@@ -6,21 +6,10 @@ export const LANGUAGES: Readonly<Record<Language, string>> = { js: "JavaScript",
 
 export const COMMENT: Readonly<Record<Language, string>> = { js: "//", py: "#" };
 
-/** Matches a string (group 1), which may contain a comment mark, or a comment. */
-const STRING_OR_COMMENT: Readonly<Record<Language, RegExp>> = {
-	js: /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`)|\/\/.*|\/\*[^]*?\*\//g,
-	py: /"""[^]*?"""|'''[^]*?'''|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|#.*/g,
-};
-
 /** A student's file. */
 export interface Code {
 	readonly code: string;
 	readonly language: Language;
-}
-
-/** Turns comments and docstrings into spaces, so that everything else keeps its position. */
-export function withoutComments({ code, language }: Code): string {
-	return code.replaceAll(STRING_OR_COMMENT[language], (text, string?: string) => string ?? text.replaceAll(/./g, " "));
 }
 
 /** The line of the character at this index, counted from 1. */

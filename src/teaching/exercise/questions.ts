@@ -2,7 +2,8 @@
 // without a keyboard. Each answer is an expression that could fill the blank. feedback.ts presents the question to the
 // student.
 import { BLANK, openBlanks } from "./blanks.ts";
-import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
+import { withoutComments } from "../../respond/source-text.ts";
+import { type Code, type Language, lineAt } from "./languages.ts";
 import { type RuleId, RULES } from "./rules.ts";
 
 export interface Question {

@@ -4,7 +4,8 @@
 // tables of typical mistakes, called slips.
 import { checkRules, type Evidence, type Verdict } from "./check-rules.ts";
 import { stepFor } from "./functions.ts";
-import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
+import { withoutComments } from "../../respond/source-text.ts";
+import { type Code, type Language, lineAt } from "./languages.ts";
 import type { Program } from "./program.ts";
 import { ALL_RULES, type RuleId } from "./rules.ts";
 import { passes, runCase } from "./trial.ts";

@@ -1,6 +1,7 @@
 // Recognizes a clone of this repository or of the original exercise, and the files that came with it. It goes by paths,
 // so that it works for every release, and without a .git folder.
-import { type Code, withoutComments } from "../exercise/languages.ts";
+import { withoutComments } from "../../respond/source-text.ts";
+import type { Code } from "../exercise/languages.ts";
 
 /** How to recognize a repository's files. All paths are relative to the clone's root. */
 export interface Repository {

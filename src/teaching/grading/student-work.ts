@@ -27,7 +27,8 @@ import {
 } from "./folder-tree.ts";
 import type { Identity } from "./identity.ts";
 import { MAX_SOLUTIONS } from "./limits.ts";
-import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
+import { importedPaths } from "../../respond/source-text.ts";
+import { type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 import type { Template } from "./template.ts";
 import { findUnchecked } from "./unchecked-files.ts";
 

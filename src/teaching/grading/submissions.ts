@@ -1,8 +1,9 @@
 // Reads one solution as a student hands it in: in any common encoding, with any line ends, and with the files that it
 // imports. File access is injected, so the grading page and the CLI share this code.
 import { decodeSource } from "../../common/text-encoding.ts";
-import { type Code, type Language, withoutComments } from "../exercise/languages.ts";
-import { type Helpers, pathsImportedBy } from "../../respond/link.ts";
+import type { Code, Language } from "../exercise/languages.ts";
+import type { Helpers } from "../../respond/link.ts";
+import { importedPaths } from "../../respond/source-text.ts";
 import { folderOf } from "./file-source.ts";
 import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";
@@ -29,10 +30,6 @@ export interface Unreadable {
  */
 export type ReadFile = (path: string) => Promise<Uint8Array | null>;
 
-/**
- * Matches a Python import. The groups are the leading dots and the module after `from`, and the list after `import`.
- */
-const PYTHON_IMPORT = /\b(?:from +(\.*)([^\s.]\S*|) +)?import\b *(\([^()]*|[^\n;]+)/g;
 const NO_SOURCE = "This is not a Python, TypeScript or JavaScript file (.py, .ts, .js).";
 
 /** A file's language, by its extension; null if it is unsupported. A trailing .txt, which Notepad adds, is ignored. */
@@ -75,24 +72,4 @@ export async function readSubmission(
 	}
 	const helpers = Object.fromEntries([...texts].slice(1));
 	return { file, language, code, helpers, omission: unread || refused, isIncomplete: unread !== "" };
-}
-
-/** The paths that the code may import. The list may include files that do not exist. */
-export function importedPaths({ code, language }: Code, importer: string): string[] {
-	if (language === "js") return pathsImportedBy(code, importer);
-	const statements = withoutComments({ code, language }).replaceAll("\\\n", " ");
-	const modules = [...statements.matchAll(PYTHON_IMPORT)].flatMap(([, dots = "", parent, list]) => {
-		const names = list!
-			.replace("(", "")
-			.split(",")
-			.map((item) => item.trim().split(" ")[0]!);
-		if (parent === undefined) return names;
-		const absolute = [...importer.split("/").slice(0, -dots.length), parent].join(".");
-		return [absolute, ...names.map((name) => `${absolute}.${name}`)];
-	});
-	return modules.flatMap((name) => {
-		const parts = name.split(".").filter((part) => /^\p{ID_Continue}+$/u.test(part));
-		const packages = parts.map((_, index) => `${parts.slice(0, index + 1).join("/")}/__init__.py`);
-		return [`${parts.join("/")}.py`, ...packages];
-	});
 }

@@ -108,7 +108,7 @@ async function load(source: Source, grade: Progress): Promise<void> {
 	sendToPage({ type: "loading" });
 	try {
 		const { respond } = await loadFunction(source, sendHeartbeat);
-		studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
+		studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(() => run([]), [])));
 		const couldAccept = abilities.accepts;
 		abilities = abilitiesOf(grade.rules ?? []);
 		// Reset the node, because an earlier version of the function may have marked the newest prime as seen without

@@ -4,6 +4,9 @@ import type { LogLine, Message } from "../../status/message-entries.ts";
 import type { ShownState } from "../../status/reading.ts";
 import { reachableNodes } from "../gossip/reachability.ts";
 
+/** The decisions by which a node takes a prime that is new to it from a message. */
+const ADOPTIONS: ReadonlySet<string | null> = new Set(["checking", "accepted"]);
+
 interface Connectivity {
 	/** The number of connected components in the graph of known links. */
 	readonly groups: number;
@@ -28,6 +31,35 @@ export function connectivityOf(states: readonly ShownState[], isCut: (a: number,
 /** Lists the distinct finders that nodes credit with this prime, considering only nodes for which it is the largest. */
 export function creditedFinders(states: readonly ShownState[], exponent: number): number[] {
 	return [...new Set(states.flatMap((state) => (state.biggest_prime === exponent ? state.biggest_prime_sender : [])))];
+}
+
+interface NodeLog {
+	readonly state: ShownState | null;
+	readonly entries: readonly LogLine[];
+}
+
+/**
+ * Whether the logs show that a node credits this prime to a node that did not announce it. Otherwise, several finders
+ * are a tie. A missing announcement proves nothing, since a reset clears a log, and an isolated finder sends nothing.
+ */
+export function hasFalseCredit(nodes: readonly NodeLog[], exponent: number): boolean {
+	const copiesIn = ({ entries }: NodeLog): Message[] =>
+		entries.filter((line) => line.kind === "message").filter(({ type, data }) => type === "PRIME" && data === exponent);
+	const copies = nodes.flatMap(copiesIn);
+	/** The received copies from which a node has taken the prime. */
+	const sourcesOf = (id: number): Message[] =>
+		copies.filter(({ to, decisions }) => to === id && decisions.some(({ decision }) => ADOPTIONS.has(decision)));
+	return nodes.some(({ state }) => {
+		if (state?.biggest_prime !== exponent) return false;
+		const finder = state.biggest_prime_sender;
+		const namesFinder = ({ msg_originator }: Message): boolean => msg_originator === finder;
+		// The user's function has taken the prime from messages that name another originator.
+		const wasNamed = finder === state.id || copies.some((copy) => copy.to === state.id && namesFinder(copy));
+		if (state.respond !== undefined && sourcesOf(state.id).length > 0 && !wasNamed) return true;
+		// The supposed finder has itself taken the prime from another node's announcement, and has at most passed it on.
+		const sentTtl = Math.max(0, ...copies.filter(namesFinder).map(({ ttl }) => ttl));
+		return sourcesOf(finder).some(({ ttl }) => ttl > sentTtl);
+	});
 }
 
 /**

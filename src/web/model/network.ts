@@ -242,8 +242,10 @@ export class Network {
 			dialler ??= links.get(key)?.dialler ?? null;
 			links.set(key, { key, a: Math.min(a, b), b: Math.max(a, b), dialler, isCut: this.isCut(a, b) });
 		};
-		for (const { id, linked, ways: linkInfo, awake } of this.states) {
-			if (awake) for (const peer of linked) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
+		for (const { id, linked, peers, ways: linkInfo, awake } of this.states) {
+			// In the assignment, a connection counts only if the student's function keeps the other node as a peer.
+			const shown = this.cluster?.assignment == null ? linked : linked.filter((peer) => peers.has(peer));
+			if (awake) for (const peer of shown) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
 		}
 		for (const [a = 0, b = 0] of this.cluster?.cut ?? []) add(a, b, null);
 		return [...links.values()];

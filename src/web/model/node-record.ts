@@ -72,10 +72,11 @@ export class NodeRecord {
 		return decisions.map((each) => (each.decision === "checking" ? (verdictOn(each.exponent) ?? each) : each));
 	}
 
-	/** Peers that the node evicted recently and that have not come back. */
+	/** Peers that the node evicted recently, since its last reset, and that have not come back. */
 	get evictedPeers(): readonly number[] {
 		const recent = this.state?.acquaintances.filter(
-			({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS,
+			({ evicted }) =>
+				evicted !== null && evicted >= this.startedOverAt && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS,
 		);
 		return (recent ?? [])
 			.flatMap(({ peer }) => (peer === null || this.state!.peers.has(peer) ? [] : peer))

@@ -89,13 +89,14 @@ export function NodeCard({ node, ...logProps }: LogProps & { readonly node: Node
 /** In the assignment, shows the first rule that the code breaks. A rare mistake would soon scroll out of view. */
 function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: NodeRecord }) {
 	const newestFirst = [...view.callsOf(node)].toReversed();
-	const mistakes = newestFirst.flatMap(([line, { mistake, error }]) =>
-		mistake === undefined ? [] : { ...mistake, line, error },
+	const mistakes = newestFirst.flatMap(([line, { mistake, error, refusal }]) =>
+		mistake === undefined ? [] : { ...mistake, line, error, refusal },
 	);
-	const [{ line, should, error } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
+	const [{ line, should, error, refusal } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
 	if (line?.kind !== "message") return null;
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
-	const text = `On ${message}, your code ${error === undefined ? `should ${should}.` : `failed: ${error}`}`;
+	const outcome = error === undefined ? `should ${should}.` : `failed: ${error}`;
+	const text = refusal === undefined ? `On ${message}, your code ${outcome}` : `${refusal} (on ${message}).`;
 	return <p class="bad first-mistake">{text}</p>;
 }
 

@@ -81,5 +81,5 @@ function LinkNote({ state, peer }: { readonly state: ShownState; readonly peer: 
 	if (network.isCut(state.id, peer)) return <span class="bad">link cut</span>;
 	const link = state.ways.get(peer);
 	if (state.linked.includes(peer)) return link?.isFar === true ? <>{link.text}</> : null;
-	return isDirect(state, peer) ? <span class="bad">link closed</span> : null;
+	return isDirect(state, peer) ? <span class="soft">link closed</span> : null;
 }

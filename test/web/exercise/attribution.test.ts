@@ -33,6 +33,14 @@ const MISTAKES = {
 		["peer: message.msg_forwarder", "peer: message.msg_originator"],
 		["heard_from(msg_forwarder)", "heard_from(msg_originator)"],
 	),
+	"ttl lowered in the loop": one(
+		[
+			'actions.push({ do: "send", to: others, message: copy });',
+			'for (const peer of others) actions.push({ do: "send", to: [peer], message: { ...copy, ttl: --message.ttl } });',
+		],
+		["send_message_to(peer, copy, True)", 'send_message_to(peer, copy, True); copy["ttl"] -= 1'],
+	),
+	"invalid PONG": one(['"PONG", ...you', '"PONG", data: 1, ...you'], ['"data": None', '"data": 1']),
 	"no PONG": one(['=== "PING"', '=== "ping"'], ["== PING", '== "ping"']),
 	"no finder": one(
 		['actions.push({ do: "hear", peer: message.msg_originator });', ""],
@@ -72,6 +80,8 @@ const EXPECTED: readonly (readonly [readonly (keyof typeof MISTAKES)[], string, 
 	[["no forwarding"], "forward", "ttl copy not-back"],
 	[["error in forwarding"], "forward", "ttl copy not-back"],
 	[["also at ttl 0"], "ttl"],
+	[["ttl lowered in the loop"], "ttl"],
+	[["invalid PONG"], "pong"],
 	[["late eviction"], "evict"],
 	[["only larger", "same ttl"], "forward ttl"],
 	[["only larger", "not at ttl 1"], "forward ttl"],

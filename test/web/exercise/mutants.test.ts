@@ -33,10 +33,8 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 			const broken = brokenRules(effects, correct);
 			const sent = effects.flatMap((effect) => effect?.sent ?? []);
 			const forwards = sent.some(({ msg_type, ttl }) => msg_type === "PRIME" && ttl >= 0);
-			// A node refuses all actions of a call if one is invalid, which the plain run does not imitate. The two are still
-			// comparable if that happens only at the end of a PRIME's path, as when a copy gets ttl -1.
-			const refused = effects.includes(null) ? null : program.firstFailed?.message;
-			const isRefused = refused != null && !(refused.msg_type === "PRIME" && refused.ttl === 0);
+			// A node refuses the whole call for an invalid "hear" or "believe", which the plain run does not imitate.
+			const isRefused = /^{"do":"(hear|believe)"/.test(program.firstFailed?.error?.reason ?? "");
 			for (const { id } of isRefused ? [] : RULES) {
 				const status = verdict.statuses[id];
 				if (status === "fails") expect.soft(broken, code).toContain(id);

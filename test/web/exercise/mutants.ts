@@ -1,6 +1,7 @@
 // Makes wrong solutions from a correct one: other operators, fields and arguments, lines in another
 // order, and missing lines.
-import { type Code, type Language, withoutComments } from "../../../src/teaching/exercise/languages.ts";
+import { withoutComments } from "../../../src/respond/source-text.ts";
+import type { Code, Language } from "../../../src/teaching/exercise/languages.ts";
 
 /** Each text is replaced by every other one of its group. */
 const GROUPS: Readonly<Record<Language, readonly (readonly string[])[]>> = {
