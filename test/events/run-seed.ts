@@ -1,7 +1,8 @@
 // The test of ordinary events, in the manner of Jepsen (https://jepsen.io): four real nodes and one
 // `gimps-node work` live through random events (schedule.ts), and afterwards the manual's promises
 // must hold (promises.ts). Each seed has namespaces of its own, so several can run at once, and none
-// touches the network, the disks or the processes of the machine.
+// touches the network, the disks or the processes of the machine. The mode "assignment" has its own events
+// and promises (assignment/).
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,12 +10,13 @@ import { join } from "node:path";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { labSkipReason } from "../helpers/network-lab.ts";
 import { FAKETIME } from "../helpers/shared-disk.ts";
+import { noBrowser } from "../web/browser.ts";
 import { isCorrect, type ResultLine } from "./arithmetic.ts";
 import type { Mode } from "./site.ts";
 
 export interface SeedOptions {
 	readonly seed: number;
-	readonly mode: Mode;
+	readonly mode: Mode | "assignment";
 	/** See planEvents(). */
 	readonly events: number | readonly string[];
 	/** The built clone whose program is tested. */
@@ -32,11 +34,16 @@ export function eventsSkipReason(): string | undefined {
 	return FAKETIME === undefined ? "there is no libfaketime (faketime)" : labSkipReason();
 }
 
+export function assignmentSkipReason(): string | undefined {
+	return spawnSync("tmux", ["-V"]).error === undefined ? (noBrowser ?? labSkipReason()) : "there is no tmux here";
+}
+
 /** Resolves with "" if all promises hold, and otherwise with the seed, its events and its faults. */
 export async function runSeed(options: SeedOptions): Promise<string> {
 	const folder = mkdtempSync(join(tmpdir(), `gimps-node-events-${options.seed}-`));
+	const main = join(import.meta.dirname, options.mode === "assignment" ? "assignment" : "", "seed-main.ts");
 	// The shell is the first process of the namespace, and collects the orphans of killed nodes.
-	const run = new DaemonProcess([join(import.meta.dirname, "seed-main.ts"), JSON.stringify({ ...options, folder })], {
+	const run = new DaemonProcess([main, JSON.stringify({ ...options, folder })], {
 		program: ["unshare", ...NAMESPACES, "bash", "-c", '"$@"; exit', "-", process.execPath],
 		hasStdin: true,
 		tied: false,

@@ -9,9 +9,9 @@ import { shell } from "./machine.ts";
 import { checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
 import type { SeedOptions } from "./run-seed.ts";
 import { liveThrough, planEvents } from "./schedule.ts";
-import { Site } from "./site.ts";
+import { type Mode, Site } from "./site.ts";
 
-const { folder, seed, mode, events, clone, checksTimes }: SeedOptions & { folder: string } = JSON.parse(
+const { folder, seed, mode, events, clone, checksTimes }: SeedOptions & { folder: string; mode: Mode } = JSON.parse(
 	process.argv[2]!,
 );
 // The end of this process ends all others in its namespaces, so none outlives the test.

@@ -6,8 +6,9 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { labSkipReason } from "../helpers/network-lab.ts";
+import { STUDENT_EVENTS } from "./assignment/events.ts";
 import { daemonOf, MAX_PARTITIONS, runLan, SERF } from "./lan.ts";
-import { eventsSkipReason, runSeed } from "./run-seed.ts";
+import { assignmentSkipReason, eventsSkipReason, runSeed } from "./run-seed.ts";
 import { EVENT_NAMES } from "./schedule.ts";
 import { MODES } from "./site.ts";
 import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
@@ -19,6 +20,9 @@ const USAGE = `usage: npm run verify:events -- [OPTIONS]
   --mode NAME    ${MODES.join(", ")}; by default the seed decides
   --events 12    how many events to draw, or a list such as kill@Bob,logout, out of:
                  ${EVENT_NAMES.join(", ")}
+  --mode assignment
+                 a student with a correct solution, whose events, such as kill@5001, are:
+                 ${Object.keys(STUDENT_EVENTS).join(", ")}
   --last-steps kill|absent-disk
                  in place of seeds: this fault at each file operation after a test's last squaring
   --lan 40       in place of seeds: 4 to 250 daemons on one LAN, with these options:
@@ -45,7 +49,7 @@ const waiting = values.seeds.split(",").flatMap((range) => {
 	const [first = 0, last = first] = range.split("-").map(Number);
 	return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 });
-const givenMode = MODES.find((mode) => mode === values.mode);
+const givenMode = [...MODES, "assignment" as const].find((mode) => mode === values.mode);
 const fault = (["kill", "absent-disk"] as const).find((name) => name === values["last-steps"]);
 const clone = resolve(values.clone);
 const atOnce = Number(values["at-once"]);
@@ -69,6 +73,7 @@ process.exitCode = counts.failed === 0 ? 0 : 1;
 
 function skipReason(): string | undefined {
 	if (values.serf && spawnSync("serf", ["version"]).error !== undefined) return "there is no serf here";
+	if (givenMode === "assignment") return assignmentSkipReason();
 	if (values.lan !== undefined) return labSkipReason();
 	return fault === undefined ? eventsSkipReason() : lastStepsSkipReason();
 }

@@ -1,0 +1,11 @@
+// One short life of a student (seed-main.ts). `npm run verify:events -- --mode assignment` draws the events at random.
+import { test } from "vitest";
+import { ROOT } from "../../helpers/daemon-process.ts";
+import { assignmentSkipReason, runSeed } from "../run-seed.ts";
+
+test("a correct solution is never blamed, and its network heals", { timeout: 600_000 }, async ({ expect, skip }) => {
+	const reason = assignmentSkipReason();
+	skip(reason !== undefined, reason);
+	const events = ["autosave", "cut@5003", "reset@5002", "kill@5001"];
+	expect(await runSeed({ seed: 2, mode: "assignment", events, clone: ROOT })).toBe("");
+});
