@@ -33,13 +33,18 @@ export function memoryBytes(read: ReadFile = readSystemFile): number {
 
 /** The logical cores that this process can keep busy. */
 export function logicalCores(read: ReadFile = readSystemFile): number {
+	return Math.max(1, Math.floor(cpuLimit(read)));
+}
+
+/** The CPU time that this process may use, in cores. A container's quota can be a fraction of a core. */
+export function cpuLimit(read: ReadFile = readSystemFile): number {
 	const quotas = cgroupFolders("cpu", read).map((folder) => {
 		const text =
 			read(`${folder}/cpu.max`) || `${read(`${folder}/cpu.cfs_quota_us`)} ${read(`${folder}/cpu.cfs_period_us`)}`;
 		const [quota, period] = text.split(" ");
 		return Number(quota) / Number(period);
 	});
-	return Math.max(1, Math.floor(lowestLimit([availableParallelism(), slurmJob()?.cores ?? 0, ...quotas])));
+	return lowestLimit([availableParallelism(), slurmJob()?.cores ?? 0, ...quotas]);
 }
 
 /** The lowest of the limits, ignoring the values that mean "no limit": 0, -1 and NaN (parsed from "max"). */

@@ -346,6 +346,8 @@ const HUNT_STATE = s.object({
 	unreported: s.number(),
 	/** The node's current problems, each with its cause. */
 	warnings: s.list(s.text()),
+	/** Information that needs no action, such as why the search is slow. */
+	notes: s.optional(s.list(s.text())),
 });
 
 export const NODE_FIELDS = {

@@ -134,6 +134,10 @@ export class FakeEngine implements Engine {
 		return this.#options.secondsPerTest ?? 1;
 	}
 
+	notes(): string[] {
+		return [];
+	}
+
 	cpuSeconds(): number {
 		return 0;
 	}

@@ -16,7 +16,13 @@ import {
 	longTests,
 	testsWorthShowing,
 } from "../../status/describe/running-tests.ts";
-import { describeActivity, describeLargest, describePeers, finderLabel } from "../../status/describe/summary.ts";
+import {
+	describeActivity,
+	describeLargest,
+	describeNotes,
+	describePeers,
+	finderLabel,
+} from "../../status/describe/summary.ts";
 import { readState, type ShownState } from "../../status/reading.ts";
 import { duration, timeToGo } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
@@ -43,6 +49,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	const best = bestInformed(states);
 	const opening = [...primeLines(best ?? leader), ...titled("Largest prime", [describeLargest(leader)])];
 	const search = [...searchSummary(states), ...testLines(states), ...reservationLines(states)];
+	const notes = titled("Note", describeNotes(states));
 	if (states.length === 1) {
 		// A club member's activity omits its tests, because the overview lists them.
 		const activity = isClubMember(leader) ? describeActivity(leader, Date.now() / 1_000).sentence : activityOf(leader);
@@ -51,6 +58,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 			...titled("This node", [`${leader.label} ${activity}`]),
 			...titled("Peers", [describePeers(leader)]),
 			...titled("Not connected", describeMissingPeers(leader)),
+			...notes,
 		];
 		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
 		return [...summary, ...workLines(leader), ...briefOverviewLines(leader), ...asParagraph(search)];
@@ -66,7 +74,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 		...opening,
 		"",
 		...nodeLines(states, maxWidth),
-		...asParagraph([...titled("Not connected", missing), ...titled("Warnings", warnings)]),
+		...asParagraph([...titled("Not connected", missing), ...titled("Warnings", warnings), ...notes]),
 		...asParagraph(rest),
 	];
 }

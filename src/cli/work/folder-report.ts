@@ -135,6 +135,7 @@ export async function workReport(
 		rejected: upload.rejected.size,
 		// Status files of earlier versions lack `warnings`.
 		warnings: [...(status?.warnings ?? []), ...oldLockWarnings(folder)],
+		notes: status?.notes ?? [],
 		...(occupant?.number != null && { folder, state: occupant.state }),
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
@@ -163,6 +164,7 @@ export async function workReport(
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
 		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: see ${REJECTED_FILE} for the reasons`] : []),
+		...report.notes.map((note) => `note     ${note}`),
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");

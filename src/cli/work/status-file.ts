@@ -46,6 +46,7 @@ interface StatusFileOptions {
 	readonly held?: () => Held | undefined;
 	/** Returns the warnings to show in addition to `failures`. */
 	readonly warnings: () => readonly string[];
+	readonly notes?: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
 }
@@ -116,6 +117,7 @@ function statusOf(options: StatusFileOptions, running: boolean) {
 		waitingForDisk: running ? (options.waitingForDisk?.() ?? []) : [],
 		held: options.held?.() ?? null,
 		warnings: [...recentFailures, ...options.warnings()],
+		notes: options.notes?.() ?? [],
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,
 			...describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1)),

@@ -107,6 +107,8 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 			timing: scaleTiming(LEASE_TIMING, config.timerScale),
 			keepsTrying: !config["exit-when-done"],
 			onLog,
+			onStarved: progress.log,
+			timerScale: config.timerScale,
 		},
 		(engine, signal) => work(config, credit, progress, engine, problems, signal, onState),
 	);
@@ -245,6 +247,7 @@ async function work(
 		held: () => client?.held,
 		setAside: () => workers.blocked,
 		warnings: () => [...workers.warnings, ...(client?.warnings ?? [])],
+		notes: () => engine.notes(),
 		failures: problems.failures,
 		log,
 	});

@@ -64,6 +64,14 @@ export function describeActivity(
 	return says("has no test running", "no test running");
 }
 
+/** The nodes' notes, such as why the search is slow. A note that applies to only some nodes names them. */
+export function describeNotes(states: readonly ShownState[]): string[] {
+	return [...new Set(states.flatMap(({ hunt }) => hunt?.notes ?? []))].map((note) => {
+		const labels = states.filter(({ hunt }) => hunt?.notes?.includes(note)).map(({ label }) => label);
+		return labels.length === states.length ? note : `${labels.join(", ")}: ${note}`;
+	});
+}
+
 /** Lists only the connected peers. The peer list also has nodes that a PRIME has merely named. */
 export function describePeers(state: ShownState): string {
 	const named = state.linked.toSorted((a, b) => a - b).slice(0, MAX_NAMED_PEERS);

@@ -117,6 +117,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"test-given-up":
 		"another node has taken over the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",
 	"waiting-to-exit": "after `leave` or with `--exit-when-done`; logged whenever the `reason` changes",
+	"cpu-busy": "once per run; see [priority](../running/resources.md#priority)",
 	"test-continued": "a test that was interrupted by a pause, a restart or Sleep has resumed; `done` as above",
 	"member-named":
 		"`key` has signed a name, and is now called `member`. Later lines have that name as `member` alongside `key`, and as `peer_name`, `originator_name` or `finder_name` alongside the node's id",

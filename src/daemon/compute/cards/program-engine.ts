@@ -122,11 +122,12 @@ export async function createProgramEngine(
  * Creates the process pools, which start on demand. Even with --workers 0, one process runs the tests that no program
  * supports.
  */
-async function createPools(options: EngineOptions, programCount: number) {
+async function createPools({ onStarved, ...options }: EngineOptions, programCount: number) {
 	const memoryShares = options.workers + programCount;
 	const create = (workers: number): Promise<Engine> => createEngine({ ...options, workers, memoryShares });
 	return {
-		own: await create(Math.max(1, options.workers)),
+		// Only the CPU workers report starvation, since the other pools say nothing about the speed of a GPU.
+		own: await createEngine({ ...options, workers: Math.max(1, options.workers), memoryShares, onStarved }),
 		factoring: await create(programCount),
 		// One extra process, because confirming a prime occupies a process for weeks.
 		checking: await create(programCount + 1),
