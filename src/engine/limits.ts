@@ -36,6 +36,8 @@ export const MAX_TRANSFORM_EXPONENT = 400_000_000;
  * on; in WebAssembly, four lanes gain 10 % up to 32K words.
  */
 export const MAX_LANE_EXPONENT = 339_000;
+/** Up to this exponent, a test needs less than a second of CPU time on a typical machine. */
+export const MAX_BRIEF_EXPONENT = 100_000;
 
 /** The largest exponent for trial factoring. 2p then fits into 32 bits. */
 export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;

@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import type { TestResult } from "../../src/engine/engine.ts";
 import { CostModel } from "../../src/engine/host/cost-model.ts";
+import { isLongTest } from "../../src/search/limits.ts";
 
 function afterTest(exponent: number, seconds: number): CostModel {
 	const costs = new CostModel();
@@ -17,4 +18,12 @@ it.for([11, 23, 1_277])("a wait for the processor during the test of %i changes 
 
 it("a test that takes real work does", () => {
 	expect(afterTest(86_249, 5).testSeconds(86_249)).toBeCloseTo(5);
+});
+
+it.for([6_599, 50_021, 99_991])("a starved test of %i stays a short test", (exponent) => {
+	expect(isLongTest(exponent, afterTest(exponent, 600).testSeconds(exponent))).toBe(false);
+});
+
+it("a larger test takes as long as it was measured to take", () => {
+	expect(afterTest(200_003, 600).testSeconds(200_003)).toBeCloseTo(600);
 });

@@ -1,7 +1,7 @@
 // Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this machine. It starts from the
 // speed of a typical machine, and learns from the progress reports and results of real tests.
 import type { Certificate, FactorProgress, FactorResult, ProofVerdict, TestResult } from "../engine.ts";
-import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MAX_BRIEF_EXPONENT, MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
 /** Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has been measured. */
 const DEFAULT_MS_AT_A_MILLION = 0.1;
@@ -12,6 +12,11 @@ const MIN_MEASURED_EXPONENT = 500_000;
  * Extrapolating half a second at p = 5 would predict minutes for p = 41.
  */
 const MIN_LEARNED_EXPONENT = 4_096;
+/**
+ * Up to MAX_BRIEF_EXPONENT, a test counts as at most this many times slower than on a typical machine. The rest of its
+ * time is taken to be a wait for the CPU, which must not turn it into a long test with a reservation and a proof.
+ */
+const MAX_BRIEF_SLOWNESS = 50;
 /** The weight of the previous value in the exponential moving average of the time per squaring. */
 const OLD_WEIGHT = 0.7;
 
@@ -64,7 +69,8 @@ export class CostModel {
 			this.#learn(exponent, this.#measure(exponent));
 			return this.msPerIteration(exponent);
 		}
-		return (this.#rates.get(nearest) ?? this.#defaultRate) * squaringCost(exponent);
+		const maxRate = exponent <= MAX_BRIEF_EXPONENT ? MAX_BRIEF_SLOWNESS * this.#defaultRate : Number.POSITIVE_INFINITY;
+		return Math.min(this.#rates.get(nearest) ?? this.#defaultRate, maxRate) * squaringCost(exponent);
 	}
 
 	testSeconds(exponent: number): number {

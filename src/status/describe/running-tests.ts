@@ -1,4 +1,5 @@
 // Describes the running tests of a node, for `gimps-node status` and the dashboard.
+import { MAX_BRIEF_EXPONENT } from "../../engine/limits.ts";
 import { asShare, type ShownState, type ShownTest } from "../reading.ts";
 
 /** Tests shorter than this are not shown, because they end before a user can read about them. */
@@ -12,7 +13,14 @@ const LONG_TEST_EXPONENT = 1_000_000;
  * Returns the running tests whose estimated total duration, to_go / (1 - done), is long enough for them to be shown.
  */
 export function longTests({ search: { testing } }: ShownState): ShownTest[] {
-	return testing.filter(({ done, to_go }) => to_go >= Math.max(LONG_TEST_SECONDS * (1 - done), MIN_SECONDS_TO_GO));
+	return testing
+		.filter(mayBeLong)
+		.filter(({ done, to_go }) => to_go >= Math.max(LONG_TEST_SECONDS * (1 - done), MIN_SECONDS_TO_GO));
+}
+
+/** False for a test that needs so little CPU time that a long estimate only reflects a wait for the CPU. */
+export function mayBeLong({ exponent }: Pick<ShownTest, "exponent">): boolean {
+	return exponent > MAX_BRIEF_EXPONENT;
 }
 
 /** Returns the running tests that last long enough to be read about, including those without an estimate. */

@@ -47,3 +47,15 @@ it.each([true, false])("prints names and causes as plain text (long tests: %s)",
 	expect(text.replaceAll("\n", "")).not.toMatch(/[\p{Cc}\p{Cf}]/u);
 	expect(text.match(/^Warning/gm)).toHaveLength(1);
 });
+
+it("shows no countdown for a tiny test that waits for the CPU", () => {
+	const testing = [{ exponent: 6_599, done: 1, to_go: 9 }];
+	expect(status({}, { testing, proof_checks: [] })).not.toMatch(/M6599|to go/);
+});
+
+it("prints a note once, and names the nodes unless it applies to all", () => {
+	const [ada, bob] = ["Ada", "Bob"].map((name) => ({ name, hunt: { notes: ["It is slow."] } }));
+	expect(statusTable([ada, bob], 200).match(/.*slow.*/g)).toEqual(["Note           It is slow."]);
+	expect(statusTable([ada, { name: "Bob" }], 200)).toContain("Ada: It is slow.");
+	expect(status()).not.toContain("Note");
+});
