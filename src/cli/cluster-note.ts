@@ -16,27 +16,39 @@ export function noteDashboard(dataDir: string, basePort: number, url: string): v
 		makeFolder(dataDir);
 		// Don't overwrite the file of a cluster that is still running. The new cluster wants the same ports, so it is about
 		// to fail anyway.
-		if (dashboardIn(file) !== undefined) return;
+		if (readNote(file) !== undefined) return;
 		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
 		atExit(() => attempt(() => rmSync(file), undefined));
 	}, undefined);
 }
 
-/** The URLs of the dashboards of the clusters that run in the data folder, or in this machine's host folder. */
-export function findDashboards(choice: DataDirChoice): string[] {
-	return [findHostFolder(choice) ?? [], choice["data-dir"]].flat().flatMap(dashboardsIn);
+interface ClusterNote {
+	readonly pid: number;
+	/** The dashboard's URL. */
+	readonly dashboard: string;
 }
 
-function dashboardsIn(dataDir: string): string[] {
+/** The clusters that run in the data folder, or in this machine's host folder. */
+export function findClusters(choice: DataDirChoice): ClusterNote[] {
+	return [findHostFolder(choice) ?? [], choice["data-dir"]].flat().flatMap(clustersIn);
+}
+
+export function describeCluster({ pid, dashboard }: ClusterNote): string {
+	// On Windows, kill ends a process without letting it save.
+	const stop = process.platform === "win32" ? "Ctrl-C" : `Ctrl-C or kill ${pid}`;
+	return `a cluster is running with PID ${pid}: control its nodes at ${dashboard}, or stop it with ${stop}`;
+}
+
+function clustersIn(dataDir: string): ClusterNote[] {
 	const notes = attempt(() => readdirSync(dataDir), []).filter((name) => /^cluster-\d+\.json$/.test(name));
-	return notes.flatMap((name) => dashboardIn(join(dataDir, name)) ?? []);
+	return notes.flatMap((name) => readNote(join(dataDir, name)) ?? []);
 }
 
-/** The dashboard URL in a note file; undefined if the file is missing or damaged, or if its cluster was killed. */
-function dashboardIn(file: string): string | undefined {
+/** Returns undefined if the file is missing or damaged, or if its cluster was killed. */
+function readNote(file: string): ClusterNote | undefined {
 	return attempt(() => {
 		const { pid, dashboard } = fieldsOf(JSON.parse(readTextSync(file)));
 		const isRunning = typeof pid === "number" && pid !== process.pid && process.kill(pid, 0);
-		return isRunning ? new URL(String(dashboard)).origin : undefined;
+		return isRunning ? { pid, dashboard: new URL(String(dashboard)).origin } : undefined;
 	}, undefined);
 }

@@ -8,7 +8,7 @@ import { optionGroup, UsageError } from "../options/reading.ts";
 import { httpRoots } from "../options/values.ts";
 import { startClusterHttp } from "../http/serve.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
-import { findDashboards } from "./cluster-note.ts";
+import { findClusters } from "./cluster-note.ts";
 import { defineCommand } from "./command.ts";
 import { watchFolder } from "./folder-nodes.ts";
 import { isClosed, LOCAL_NODE_OPTIONS } from "./local-nodes.ts";
@@ -45,7 +45,8 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			if (isClosed(dataDir)) {
 				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
 			}
-			for (const url of findDashboards(config)) report(`the cluster in this folder has its own dashboard at ${url}`);
+			for (const url of findClusters(config).map(({ dashboard }) => dashboard))
+				report(`the cluster in this folder has its own dashboard at ${url}`);
 		}
 		const http = await startClusterHttp({
 			host: config["http-host"],

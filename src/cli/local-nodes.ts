@@ -13,6 +13,7 @@ import { CommandError } from "../platform/shutdown.ts";
 import { lockHolder } from "../storage/data-folder.ts";
 import { isSilent, remoteHolder } from "../storage/folder-lease.ts";
 import { isInUse } from "../storage/idle-folders.ts";
+import { describeCluster, findClusters } from "./cluster-note.ts";
 import { folderOfService } from "./service/managers.ts";
 
 export const LOCAL_NODE_OPTIONS = {
@@ -64,13 +65,17 @@ function isRunningNode(occupant: Occupant): boolean {
 	return occupant.kind === "node" && isRunning(occupant);
 }
 
-export function describeNoNode({ "data-dir": dataDir, node, occupants }: Selection): string {
+export function describeNoNode(selection: Selection): string {
+	const { "data-dir": dataDir, node, occupants } = selection;
 	const nodes = occupants.filter(({ kind }) => kind === "node");
 	const closed = [dataDir, ...nodes.map(({ folder }) => folder)].find(isClosed);
 	if (closed !== undefined) return `${resolve(closed)} ${OTHER_USER}`;
 	const problem = `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)}`;
 	const active = nodes.filter(({ state }) => state !== "stopped");
 	if (active.length > 0) return `${problem}, which has ${listOccupants(active)}`;
+	// The nodes of an assignment have temporary folders, so only their cluster's note is here.
+	const [cluster] = findClusters(selection);
+	if (cluster !== undefined) return describeCluster(cluster);
 	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
 	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
 	return `${problem} (--data-dir selects another folder${hint})`;

@@ -22,6 +22,8 @@ const MAX_HELP_COLUMNS = 110;
 /** The length at which error messages are truncated, because they may quote input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
+/** The commands that users try when they want to stop a node. */
+const STOP_WORDS = ["stop", "shutdown", "kill", "quit", "exit", "halt"];
 const HELP_OPTIONS = ["--help", "-h"];
 
 installProcessHandlers();
@@ -202,6 +204,7 @@ function describeUnknownName(): string | undefined {
 	const splitList = describeSplitList(argv._.map(String));
 	if (splitList !== undefined) return splitList;
 	if (command !== undefined && !ALL_COMMANDS.includes(command)) {
+		if (STOP_WORDS.includes(command)) return `unknown command ${command}: ${describeStopping()}`;
 		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
 	}
 	const known = Object.keys(aliases);
@@ -240,6 +243,13 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 		return `${option}: unexpected space in the list "${parts.join(" ")}": write ${option} ${list.join(",")}`;
 	}
 	return undefined;
+}
+
+function describeStopping(): string {
+	// On Windows, kill ends a process without letting it save.
+	const orKill = process.platform === "win32" ? "" : ", or run kill PID (gimps-node status shows the PID)";
+	const others = "stop a cluster as a whole in the same way, and a service with gimps-node remove-service";
+	return `to save and exit, press Ctrl-C in the node's terminal${orKill}; ${others}`;
 }
 
 function takeWhile(words: readonly string[], isTaken: (word: string, index: number) => boolean): readonly string[] {

@@ -9,11 +9,12 @@ import { type Config, environmentName, optionGroup, UsageError } from "../option
 import { PASSWORD_OPTION } from "../options/password.ts";
 import { httpRoot, integer } from "../options/values.ts";
 import { hasChannel } from "../control/channel.ts";
+import { isRunning } from "../control/occupants.ts";
 import { fieldsOf } from "../common/loose-json.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { readPublicKey } from "../storage/identity.ts";
-import { findDashboards } from "./cluster-note.ts";
+import { describeCluster, findClusters } from "./cluster-note.ts";
 import { huntFoldersReport } from "./hunt-folders.ts";
 import {
 	ask,
@@ -88,7 +89,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
 			const selection = await select({ ...config, node: number ?? config.node });
 			if (exponent !== null) return textOfAnswers(await askNodes(selection, { command: "explain", exponent }));
-			const nodes = findStates(query, selection).then((report) => formatReport(report, argv, maxWidth));
+			const clusters = argv.json || config.given.has("http") ? [] : findClusters(selection);
+			const footer = clusters.map((cluster) => `\n${describeCluster(cluster)}\n`).join("");
+			const nodes = findStates(query, selection).then((report) => formatReport(report, argv, maxWidth) + footer);
 			const wantsNodes = query.isFolderNamed || (argv.json && selection.runningNodes.length > 0);
 			const hasWork = selection.hasWork || (!wantsNodes && selection.chosen.some(({ kind }) => kind === "work"));
 			if (argv["http"] !== undefined || !hasWork) return nodes;
@@ -158,7 +161,10 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 		throw new CommandError(`${describeNoNode(selection)}; ${message}`);
 	};
 	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
-	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
+	// So must the nodes of an assignment, whose folders are elsewhere.
+	const clusters = findClusters(selection);
+	const hasAssignment = clusters.length > 0 && !occupants.some(isRunning);
+	const haveChannels = !hasAssignment && runningNodes.every(({ folder }) => hasChannel(folder));
 	if (config.given.has("http") && (number === null || runningNodes.length === 0)) {
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		if (isHttpInherited && runningNodes.length > 0 && haveChannels) {
@@ -166,7 +172,7 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 		}
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	const dashboards = haveChannels ? [] : findDashboards(selection);
+	const dashboards = haveChannels ? [] : clusters.map(({ dashboard }) => dashboard);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
 	// Send the password only to a dashboard of this data folder, because an unrelated program may be listening on the
@@ -182,7 +188,7 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 	}
 	const hasOnlyCluster = dashboards.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
 	if (isFolderNamed && !hasOnlyCluster) return askLocally(selection);
-	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
+	if (runningNodes.length === 0) return askOverHttp(root, null, password).catch(ifNoAnswer(explainNoNode));
 	// For backward compatibility, --json tries the default HTTP port first.
 	if (haveChannels && !isJson) return askLocally(selection);
 	const complete = async (report: Report): Promise<Report> =>

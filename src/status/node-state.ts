@@ -360,6 +360,8 @@ export const NODE_FIELDS = {
 	/** The node's public key: Ed25519, 43 characters of base64url. */
 	key: s.text(),
 	version: s.text(),
+	/** The id of the node's process, on its own machine or in its container. Absent for older nodes. */
+	pid: s.optional(s.number()),
 	/** When each peer was last seen, by its id. */
 	peers: s.timesByKey(),
 	/** Exponent of the largest Mersenne prime that this node knows. */

@@ -28,9 +28,9 @@ import { duration, timeToGo } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
 import { pad, stringWidth, truncate } from "./text-width.ts";
 
-const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "Activity"];
+const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "PID", "Activity"];
 /** If the table is wider than the terminal, these columns are left out one by one, in this order. */
-const OPTIONAL_COLUMNS = ["Tests", "Peers", "Found by"];
+const OPTIONAL_COLUMNS = ["Tests", "Peers", "PID", "Found by"];
 const GAP = "  ";
 const MAX_NAME_WIDTH = 24;
 const TITLE_WIDTH = 15;
@@ -58,6 +58,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 			...titled("This node", [`${leader.label} ${activity}`]),
 			...titled("Peers", [describePeers(leader)]),
 			...titled("Not connected", describeMissingPeers(leader)),
+			...titled("PID", leader.reported.has("pid") ? [String(leader.pid)] : []),
 			...notes,
 		];
 		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
@@ -114,6 +115,7 @@ function rowOf(state: ShownState): string[] {
 		truncate(sanitize(finderLabel(state)), MAX_NAME_WIDTH),
 		ifReported("search.tests_done", formatCount(state.search.tests_done)),
 		ifReported("peers", String(state.linked.length)),
+		ifReported("pid", String(state.pid)),
 		// Drop "is searching" to save space, since the running test implies it.
 		activityOf(state).replace(/^is searching: /, ""),
 	];

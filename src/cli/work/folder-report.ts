@@ -164,6 +164,7 @@ export async function workReport(
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
 		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: see ${REJECTED_FILE} for the reasons`] : []),
+		...(running ? [`PID      ${status.pid}`] : []),
 		...report.notes.map((note) => `note     ${note}`),
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
