@@ -50,6 +50,13 @@ export function formatClock(unixSeconds: number): string {
 	return CLOCK_FORMAT.format(unixSeconds * 1_000);
 }
 
+/** The time of a log row: minutes and seconds ("50:18") for an hour, and then the row's age ("3 h", "2 d"). */
+export function formatRowTime(at: number, now: number = nowSeconds()): string {
+	const hours = Math.floor((now - at) / 3_600);
+	if (hours < 1) return formatClock(at).slice(-"00:00".length);
+	return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`;
+}
+
 /** Formats a time of day without seconds: "13:50". */
 export function formatMinute(unixSeconds: number): string {
 	return MINUTE_FORMAT.format(unixSeconds * 1_000);

@@ -4,7 +4,7 @@
 // (model/log-view.ts). The list is one Tab stop, and the arrow keys select a row within it.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Message } from "../../status/message-entries.ts";
-import { formatClock, nodeColour } from "../common/format.ts";
+import { formatDate, formatRowTime, nodeColour } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
 import { groupOf, isCatchUp, isCopyOf, isIntroduction, type Line } from "../model/log-lines.ts";
 import type { LogView } from "../model/log-view.ts";
@@ -28,7 +28,7 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
 	" ": 0,
 };
 const COLUMNS = {
-	"min:s": "minutes and seconds",
+	"min:s": "minutes and seconds, or the age of a row that is over an hour old",
 	peer: "\u2190 received from, \u2192 sent to",
 	message: "msg_type and data; dup marks a duplicate",
 	origin: "msg_originator: the node that created the message",
@@ -95,7 +95,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 				class={classes("row", ...stylesOf(row), mistakeCount > 0 && "mistake", isActive && "active")}
 				onMouseDown={() => select(row)}
 			>
-				<time>{formatClock(row.timestamp).slice(-"00:00".length)}</time>
+				<time title={formatDate(row.timestamp)}>{formatRowTime(row.timestamp)}</time>
 				{row.kind === "message" ? (
 					<MessageCells message={row} />
 				) : (

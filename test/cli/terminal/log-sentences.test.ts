@@ -7,7 +7,7 @@ import { createPaint } from "../../../src/cli/terminal/style.ts";
 /** Returns what the terminal shows for a log line of node 5001, without the time and the node. */
 function sentence(msg: string, fields: Readonly<Record<string, unknown>>): string {
 	const line = JSON.stringify({ level: "info", time: "2026-11-25T12:00:00.000Z", node: 5001, msg, ...fields });
-	return createLogFormatter(createPaint(false))(line).replace(/^\d\d:\d\d:\d\d 5001 /, "");
+	return createLogFormatter(createPaint(false))(line).replace(/^.*\n\d\d:\d\d:\d\d 5001 /, "");
 }
 
 /** The form in which log lines without a sentence are shown. */
@@ -63,4 +63,14 @@ it.each(sentences)("%s", (msg, fields, text) => {
 
 it.each(["", "Error: at line 7", "[1]", "null", '{"msg":"half"'])("%j is not a log line", (line) => {
 	expect(parseRecord(line)).toBeNull();
+});
+
+it("names the local date at the start and whenever it changes", () => {
+	const format = createLogFormatter(createPaint(false));
+	const at = (time: string): string => format(JSON.stringify({ time: new Date(time), node: 7, msg: "node resumed" }));
+	expect(["2026-11-25T00:00:00", "2026-11-25T23:59:59", "2026-11-26T00:00:00"].map(at)).toEqual([
+		"Wed Nov 25 2026\n00:00:00 7 resumed",
+		"23:59:59 7 resumed",
+		"Thu Nov 26 2026\n00:00:00 7 resumed",
+	]);
 });
