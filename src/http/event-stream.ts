@@ -6,7 +6,7 @@ import { NO_STORE, type HttpResponse, text } from "./http.ts";
 
 /** Clients are asked to wait this long before they reconnect. */
 const RECONNECT_DELAY_MS = 1_000;
-/** How often a comment line is sent to show the client that the connection still works. */
+/** How often a heartbeat is sent to show the client that the connection still works. */
 const HEARTBEAT_INTERVAL_MS = 5_000;
 
 /** Makes a proxy such as nginx pass on each event immediately. */
@@ -20,6 +20,8 @@ interface EventStreamOptions {
 	readonly minWriteIntervalMs: number;
 	/** The client is disconnected when it has more than this many unread bytes. */
 	readonly maxUnreadBytes: number;
+	/** Whether heartbeats are events. By default they are comments, which EventSource hides from a page. */
+	readonly hasHeartbeatEvents?: boolean;
 }
 
 interface SendOptions {
@@ -74,7 +76,8 @@ export class EventStream {
 	constructor(output: Writable, options: EventStreamOptions) {
 		this.#output = output;
 		this.#options = options;
-		const heartbeat = setInterval(() => output.write(": still here\n\n"), HEARTBEAT_INTERVAL_MS);
+		const beat = options.hasHeartbeatEvents === true ? "event: heartbeat\ndata: null\n\n" : ": still here\n\n";
+		const heartbeat = setInterval(() => output.write(beat), HEARTBEAT_INTERVAL_MS);
 		output.once("close", () => {
 			clearInterval(heartbeat);
 			clearTimeout(this.#writeTimer);

@@ -142,9 +142,9 @@ export class Dashboard {
 				return json(this.#listNodes());
 			case "nodes/events": {
 				const maxUnreadBytes = MAX_UNREAD_BYTES + MAX_UNREAD_BYTES_PER_NODE * this.nodes.list.length;
-				return this.#events.respond({ minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes }, (stream) =>
-					this.#sendEvents(stream),
-				);
+				const hasHeartbeatEvents = new URLSearchParams(request.query).has("heartbeat");
+				const options = { minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes, hasHeartbeatEvents };
+				return this.#events.respond(options, (stream) => this.#sendEvents(stream));
 			}
 			case "nodes/finds":
 			case "nodes/rumours": {

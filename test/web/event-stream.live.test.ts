@@ -33,10 +33,10 @@ async function connect() {
 	return { responses, until, next, accept, stream: await accept(0) };
 }
 
-test("comments keep a quiet stream open, even if they are read after an overdue timer", async () => {
+test("heartbeats keep a quiet stream open, even if they are read after an overdue timer", async () => {
 	const { stream, next, responses } = await connect();
 	for (let beat = 0; beat < 5; beat++) {
-		stream.write(": still here\n\n");
+		stream.write("event: heartbeat\ndata: null\n\n");
 		vi.advanceTimersToNextTimer();
 		expect(await next()).toEqual({ isLost: false });
 	}

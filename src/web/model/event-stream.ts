@@ -1,9 +1,8 @@
 // Subscribes the dashboard to the server-sent events of GET /nodes/events. If possible, all tabs of a browser share one
 // stream, which a SharedWorker holds (event-stream-worker.ts): a browser opens only six HTTP/1.1 connections to a host,
-// so with one stream per tab the seventh tab would not load. The stream is read with fetch(), because EventSource hides
-// the server's heartbeats, which are comments, and so cannot tell a quiet connection from a dead one.
+// so with one stream per tab the seventh tab would not load. The stream is read with EventSource, because Safari can
+// withhold a chunk of a fetch() stream until the next one arrives (https://github.com/WebKit/WebKit/pull/72494).
 /* oxlint-disable unicorn/require-post-message-target-origin -- a port takes no origin */
-import { createParser } from "eventsource-parser";
 import { SilenceTimer } from "../../http/silence-timer.ts";
 import { serverUrl } from "../common/server-url.ts";
 
@@ -17,6 +16,8 @@ type StreamUpdate =
 
 type Listener = (update: StreamUpdate) => void;
 
+/** The events that http/serve.ts sends. EventSource needs a listener for each. */
+const EVENTS = ["nodes", "cluster", "find", "rumour", "pace", "reach", "state", "message"];
 /** The server sends a heartbeat every 5 s, so a connection counts as dead after three missed ones. */
 const MAX_SILENCE_MS = 15_000;
 /**
@@ -30,57 +31,38 @@ const MAX_WORKER_SILENCE_MS = MAX_SILENCE_MS + 5_000;
 
 /** Opens the stream, and reopens it whenever it ends or falls silent. Returns the function that closes it. */
 export function openStream(url: string, onUpdate: Listener): () => void {
-	let isClosed = false;
-	let connection: AbortController;
 	let quickAttempts = 0;
-	// Deliver each update in a microtask, so that an error in the listener is not mistaken for a failed connection.
-	const deliver: Listener = (update) => queueMicrotask(() => isClosed || onUpdate(update));
-	const connect = async (): Promise<void> => {
-		if (isClosed) return;
-		connection = new AbortController();
-		let isOpen = false;
-		let isRefused = false;
+	/** Closes the current connection, or cancels the wait for the next one. */
+	let close: () => void;
+	const connect = (): void => {
+		const source = new EventSource(url);
+		const retry = (): void => {
+			// EventSource closes by itself if the answer is not a stream.
+			const isRefused = source.readyState === EventSource.CLOSED;
+			close();
+			const timer = setTimeout(connect, RETRY_DELAY_MS);
+			close = () => clearTimeout(timer);
+			onUpdate({ isLost: true, isRefused });
+		};
 		const silence = new SilenceTimer(quickAttempts-- > 0 ? QUICK_ATTEMPTS.limitMs : MAX_SILENCE_MS, () => {
-			if (isOpen) quickAttempts = QUICK_ATTEMPTS.count;
-			connection.abort();
+			if (source.readyState === EventSource.OPEN) quickAttempts = QUICK_ATTEMPTS.count;
+			retry();
 		});
-		try {
-			const headers = { accept: "text/event-stream" };
-			const response = await fetch(url, { headers, cache: "no-store", signal: connection.signal });
-			isOpen = response.ok && response.headers.get("content-type")?.startsWith(headers.accept) === true;
-			isRefused = !isOpen;
-			if (isOpen) await readEvents(response, silence, deliver);
-		} catch {
-			// A failed connection is treated like one that has ended.
-		}
-		silence.stop();
-		connection.abort();
-		deliver({ isLost: true, isRefused });
-		setTimeout(() => void connect(), RETRY_DELAY_MS);
+		close = () => {
+			silence.stop();
+			source.removeEventListener("error", retry);
+			source.close();
+		};
+		const deliver: Listener = (update) => {
+			silence.restart(MAX_SILENCE_MS);
+			onUpdate(update);
+		};
+		source.addEventListener("error", retry);
+		for (const event of ["open", "heartbeat"]) source.addEventListener(event, () => deliver({ isLost: false }));
+		for (const event of EVENTS) source.addEventListener(event, ({ data }) => deliver({ event, data }));
 	};
-	void connect();
-	return () => {
-		isClosed = true;
-		connection.abort();
-	};
-}
-
-/** Delivers the events of a response until it ends. Its start and each heartbeat confirm the connection. */
-async function readEvents(response: Response, silence: SilenceTimer, deliver: Listener): Promise<void> {
-	const confirm = (): void => deliver({ isLost: false });
-	const parser = createParser({
-		onEvent: ({ event = "message", data }) => deliver({ event, data }),
-		onComment: confirm,
-	});
-	const reader = response.body!.getReader();
-	const decoder = new TextDecoder();
-	confirm();
-	for (;;) {
-		silence.restart(MAX_SILENCE_MS);
-		const { done, value } = await reader.read();
-		if (done) return;
-		parser.feed(decoder.decode(value, { stream: true }));
-	}
+	connect();
+	return () => close();
 }
 
 /**
@@ -88,7 +70,7 @@ async function readEvents(response: Response, silence: SilenceTimer, deliver: Li
  * SharedWorker. If that worker fails or falls silent, the tab opens a stream of its own.
  */
 export function followServer(onUpdate: Listener): void {
-	const url = serverUrl("nodes/events");
+	const url = serverUrl("nodes/events?heartbeat");
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);
 	const worker = new SharedWorker(new URL("./event-stream-worker.ts", import.meta.url), { type: "module" });
 	const listening = new AbortController();
