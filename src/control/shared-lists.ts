@@ -9,16 +9,21 @@ import { type DataDirChoice, findHostFolder, sharedFolderOf } from "./host-folde
 import { atExit } from "../platform/at-exit.ts";
 import { isMissingFile } from "../platform/file-error.ts";
 import { readTextSync } from "../platform/locked-files.ts";
-import { isBusy } from "../storage/sqlite.ts";
+import { isBusy, lacksLocks, openSqlite } from "../storage/sqlite.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import type { Fact } from "../gimps/known/list-parser.ts";
 
 const DATABASE_FILES = ["known.sqlite", "known.sqlite-wal"];
 /** In a host folder: the sizes and times that the shared DATABASE_FILES had when they were last copied. */
 const STAMP_FILE = "known.sqlite.copied";
+/** In a host folder: an empty database, which the process that is copying the lists keeps locked. */
+const LOCK_FILE = "known.sqlite.lock";
 const EXPONENTS_PER_STEP = 5_000;
-/** The nodes of a cluster start together, so one may have to wait for the copy that another is making. */
-const MAX_TRIES = 5;
+/**
+ * The nodes of a cluster start together, so one may have to wait for the copy that another is making. A million
+ * exponents take about 8 s, and GIMPS has 50 million.
+ */
+const MAX_TRIES = 1_800;
 const RETRY_MS = 1_000;
 
 /** The folder with the lists that this machine's nodes and commands use. */
@@ -34,7 +39,7 @@ export async function copySharedLists(choice: DataDirChoice, onFailure: (line: s
 		try {
 			return await copyLists(shared, own);
 		} catch (error) {
-			if (!isBusy(error) || tries === MAX_TRIES) {
+			if (!isBusy(error) || tries === MAX_TRIES || lacksLocks(own)) {
 				const remedy = "to use them, run gimps-node known with the same files on this machine";
 				return onFailure(`cannot copy the lists from ${shared} to ${own} (${(error as Error).message}): ${remedy}`);
 			}
@@ -46,6 +51,8 @@ export async function copySharedLists(choice: DataDirChoice, onFailure: (line: s
 async function copyLists(shared: string, own: string): Promise<void> {
 	const stamp = stampOf(shared);
 	if (KnownStore.existsIn(own) && attempt(() => readTextSync(join(own, STAMP_FILE)), "") === stamp) return;
+	using lock = openSqlite(join(own, LOCK_FILE));
+	lock.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
 	using cleanup = new DisposableStack();
 	const temporary = mkdtempSync(join(own, "known-copy-"));
 	const remove = (): void => attempt(() => rmSync(temporary, { recursive: true, force: true }), undefined);

@@ -205,7 +205,7 @@ const JSON_MISTAKES = [
 	[/\/[/*]|#/, "has a comment, which JSON does not allow: delete it"],
 	[/,\s*[\]}]/, "has a comma after the last item, which JSON does not allow: delete it"],
 	[/['\u2018\u2019\u201C\u201D]/, 'has quotes that JSON does not allow: use plain double quotes (")'],
-	[/[a-z][\w-]*\s*:/i, "has a name without quotes: put it in double quotes"],
+	[/(?<![\w-])[\d_-]*[a-z][\w-]*\s*:/i, "has a name without quotes: put it in double quotes"],
 ] as const;
 
 /** Mistakes that the parser recognises by the punctuation that it expects before the next value. */
@@ -215,7 +215,8 @@ const MISSING_PUNCTUATION = [
 ] as const;
 
 function explainJson(path: string, text: string, { message }: SyntaxError): string {
-	const withoutStrings = text.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, '""');
+	// The lookbehinds here and in JSON_MISTAKES keep the time linear: no match is tried from within a string or a word.
+	const withoutStrings = text.replaceAll(/(?<!\\)"(?:[^"\\\n]|\\.)*"/g, '""');
 	for (const [pattern, problem] of JSON_MISTAKES) {
 		const at = withoutStrings.search(pattern);
 		if (at !== -1) return `line ${withoutStrings.slice(0, at).split("\n").length} of ${path} ${problem}`;
