@@ -32,7 +32,11 @@ export function listsFolder(choice: DataDirChoice): string {
 }
 
 /** Adds the lists in gimps-data to those in this machine's host folder, if any. Reports a failure with its remedy. */
-export async function copySharedLists(choice: DataDirChoice, onFailure: (line: string) => void): Promise<void> {
+export async function copySharedLists(
+	choice: DataDirChoice,
+	onFailure: (line: string) => void,
+	signal?: AbortSignal,
+): Promise<void> {
 	const [shared, own] = [sharedFolderOf(choice), findHostFolder(choice)];
 	if (shared === undefined || own === undefined || !KnownStore.existsIn(shared)) return;
 	for (let tries = 1; ; tries++) {
@@ -45,6 +49,7 @@ export async function copySharedLists(choice: DataDirChoice, onFailure: (line: s
 			}
 		}
 		await sleep(RETRY_MS);
+		signal?.throwIfAborted();
 	}
 }
 
