@@ -15,6 +15,7 @@ import { attempt } from "../../common/attempt.ts";
 import { SilenceTimer } from "../../http/silence-timer.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
+import { LOCAL_NETWORK_HINT } from "../../protocol/links/diagnosis.ts";
 import { waitForExit } from "../../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
@@ -68,10 +69,11 @@ interface StudentOptions {
 /** Takes part in a class, and then exits the process. */
 export async function attendClass(options: StudentOptions): Promise<void> {
 	const { teacher, name, waitSeconds } = options;
-	let socket: Socket | null = await connectTo(teacher).catch(({ message }: Error) => {
+	let socket: Socket | null = await connectTo(teacher).catch(({ message, code }: NodeJS.ErrnoException) => {
+		const onMac = process.platform === "darwin" && code === "EHOSTUNREACH" ? `; also ${LOCAL_NETWORK_HINT}` : "";
 		const address = `${teacher.host}:${teacher.port}`;
 		throw new CommandError(
-			`cannot reach a class at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`,
+			`cannot reach a class at ${address} (${message}): ${CHECK_COMMAND}, and the network connection${onMac}`,
 		);
 	});
 	const student = new Student(options);

@@ -543,3 +543,13 @@ describe("a configured peer that is full", () => {
 		expect(dials(node)).toEqual([SEED]);
 	});
 });
+
+it.for([
+	[true, "EHOSTUNREACH", true],
+	[true, "ECONNREFUSED", false],
+	[false, "EHOSTUNREACH", false],
+] as const)("on macOS (%s), %s names the Local Network permission: %s", ([isMacOs, reason, isNamed]) => {
+	const node = plain({ peers: ["192.0.2.1:5001"], isMacOs });
+	node.feed({ type: "dial-failed", address: "192.0.2.1:5001", reason });
+	expect(node.core.addresses(node.now)[0]!.failure!.hint.includes("Local Network")).toBe(isNamed);
+});
