@@ -7,7 +7,7 @@
 // - While the node has too few links, it dials spare and recently lost addresses, and tries each peer from an earlier
 //   run once.
 // - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s. It grows faster after a
-//   duplicate id, or an answer from something other than a node.
+//   duplicate id, an answer from something other than a node, or several links in a row that broke at once.
 // - Even with enough links, address-book.ts slowly retries ("probes") all lost addresses until they expire.
 // - A peer that has no room for another link is left alone for 10 to 20 minutes, unless this node has too few peers.
 // - A new node replaces a few of its links with random ones ("rotation"). The first nodes that it learns of are its
@@ -35,6 +35,11 @@ export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_R
  * the backoff.
  */
 export const STABLE_LINK_MS = 15_000;
+/**
+ * The minimum redial delay, by the number of links in a row that were not stable. Copies of one node displace each
+ * other's links, so each link lasts as long as the other copy waits: the delay must stay below STABLE_LINK_MS.
+ */
+const UNSTABLE_PAUSES_MS = [0, 0, 0, 3_000, 6_000, 10_000];
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
 /**
@@ -128,6 +133,8 @@ class Entry {
 	dueAt: number;
 	absentSince: number;
 	dialledAt = -Infinity;
+	/** How many dials in a row were answered, but led to a link that broke within STABLE_LINK_MS. */
+	unstableLinks = 0;
 	readonly history = new AddressHistory();
 
 	constructor(now: number, address: string, kind: Entry["kind"]) {
@@ -499,10 +506,16 @@ export class TcpAddresses {
 		const isFull = cause === "full";
 		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
 		if (!isFull && wasStable) entry.absentSince = now;
+		const hasBroken = entry.state === "linked" && cause === "unknown" && !wasStable;
+		entry.unstableLinks = hasBroken ? entry.unstableLinks + 1 : 0;
 		// Forget the duplicate id, or a link to the other node with that id would make this address seem connected.
 		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
 		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
+		// The node's learned addresses wait too, or they would be dialled instead.
+		for (const other of hasBroken ? this.#where(({ id, kind }) => id === entry.id && kind === "learned") : []) {
+			other.dueAt = Math.max(other.dueAt, entry.dueAt);
+		}
 		this.#wakeAt(isFull ? now : entry.dueAt);
 	}
 
@@ -523,7 +536,8 @@ export class TcpAddresses {
 		if (cause === "not-a-node" || cause === "duplicate-id") {
 			return Math.min(Math.max(now - entry.absentSince, MISCONFIGURED_PAUSE_MS), maxMs);
 		}
-		return this.#random() * Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
+		const capMs = Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
+		return Math.max(this.#random() * capMs, UNSTABLE_PAUSES_MS[entry.unstableLinks] ?? UNSTABLE_PAUSES_MS.at(-1)!);
 	}
 
 	/**

@@ -553,3 +553,40 @@ it.for([
 	node.feed({ type: "dial-failed", address: "192.0.2.1:5001", reason });
 	expect(node.core.addresses(node.now)[0]!.failure!.hint.includes("Local Network")).toBe(isNamed);
 });
+
+describe("links that keep breaking at once", () => {
+	const address = "192.0.2.1:5001";
+	function start(): ScriptedNode {
+		const node = plain({ peers: [address] });
+		node.random = () => 0.01;
+		node.clear();
+		return node;
+	}
+	function secondsToRedial(node: ScriptedNode): number {
+		const since = node.now;
+		while (dials(node).length === 0) node.pass(100);
+		return Math.round((node.now - since) / SECOND);
+	}
+	function breakLink(node: ScriptedNode, afterMs = 0): number {
+		const peer = node.connect({ direction: "dialled", address, id: 70_000 });
+		tell(peer, 70_000, "192.0.2.2:5001");
+		node.pass(afterMs);
+		peer.close();
+		return secondsToRedial(node);
+	}
+
+	it("are redialled ever more slowly, until one lasts", () => {
+		const node = start();
+		expect(times(7, () => breakLink(node))).toEqual([0, 0, 3, 6, 10, 10, 10]);
+		expect([breakLink(node, MINUTE), breakLink(node)]).toEqual([0, 0]);
+	});
+
+	it("are redialled promptly if the peer was down in between, as when a student restarts it", () => {
+		const node = start();
+		for (let restart = 0; restart < 6; restart++) {
+			expect(breakLink(node)).toBe(0);
+			node.feed({ type: "dial-failed", address, reason: "ECONNREFUSED" });
+			expect(secondsToRedial(node)).toBe(0);
+		}
+	});
+});
