@@ -326,3 +326,9 @@ test.each([
 test.each(["config", "network-key", "http-password-file"])("asks for a file if --%s names a folder", (name) => {
 	expect(() => readConfig(NODE_OPTIONS, { [name]: folder }, {})).toThrow("is needed: name a file in it");
 });
+
+// In quadratic time, each of these would take many minutes.
+test.for(["a", "a-", "1", '\\"', ", "])("refuses a config file that repeats %j for a megabyte", (part) => {
+	const config = configFile(`{"${part.repeat(1_000_000 / part.length)}`);
+	expect(() => readConfig(NODE_OPTIONS, { config }, {})).toThrow("not valid JSON");
+});

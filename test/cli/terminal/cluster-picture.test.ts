@@ -26,7 +26,7 @@ function state(changes: {
 	readonly largest?: number;
 }): NodeState {
 	const { peers = {}, awake = true, testsPerSecond = 0, secondsToGo, largest = 2 } = changes;
-	const testing = secondsToGo === undefined ? [] : [{ to_go: secondsToGo }];
+	const testing = secondsToGo === undefined ? [] : [{ exponent: 2_000_003, done: 0, to_go: secondsToGo }];
 	return {
 		peers,
 		awake,
