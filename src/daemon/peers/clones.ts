@@ -13,7 +13,7 @@ const MIN_OVERLAP_MS = 2_000;
  * How long a clone warning is shown. Clones displace each other's links, and then wait up to 30 s before they redial.
  */
 const SHOWN_MS = 35_000;
-/** How long a peer's report of a clone is shown. The peer repeats it with every PING and PONG. */
+/** How long a peer's report of a clone is shown. The peer repeats it with every PING, PONG and PRIME. */
 const REPORT_SHOWN_MS = 15_000;
 const MAX_IDS = 1_024;
 const MAX_RUNS_PER_ID = 64;
