@@ -75,7 +75,8 @@ describe("the status of a work folder", async () => {
 				"worker 1 M89 LL 12.50 %",
 				"lines    2 left in worktodo.txt, all done in 2 h",
 				"results  3; prime: M61; with a factor: 1",
-				"to send  2 results, 1 proof\n",
+				"to send  2 results, 1 proof",
+				`PID      ${process.pid}\n`,
 			].join("\n"),
 		);
 		expect(JSON.parse(await workReport(folder, true))).toMatchObject({

@@ -92,3 +92,15 @@ it("doubts the spelling only of a name that has never resolved", () => {
 	expect(diagnose("lab1:5001", "ENOTFOUND").hint).toContain("spelling");
 	expect(diagnose("lab1:5001", "ENOTFOUND", true).hint).not.toContain("spelling");
 });
+
+it("reports clones in a PRIME, which may be all that a displaced link carries", () => {
+	const { clock, exchange, hear } = lanNode();
+	const fields = () => exchange.fieldsFor(2, { ...ping(OWN), msg_type: "PRIME", data: 2 });
+	hear(2, PEER, { run: "aaaaaaaa" });
+	expect(fields()).toEqual({ msg_lan: { name: "lab1" } });
+	for (const link of [3, 2, 3]) {
+		clock.now += 5_000;
+		hear(link, PEER, { run: link === 2 ? "aaaaaaaa" : "bbbbbbbb" });
+	}
+	expect(fields()).toEqual({ msg_lan: { name: "lab1", clones: ["10.0.0.2", "10.0.0.3"] } });
+});
