@@ -75,7 +75,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 	const drawNotes = (message: Message) => {
 		const decided = describeDecisions(node.decisionsOn(message), message);
 		const call = newestMistakes.has(message) ? calls.get(message) : undefined;
-		const should = call?.error === undefined ? call?.mistake?.should : undefined;
+		const should = (call?.error ?? call?.refusal) === undefined ? call?.mistake?.should : undefined;
 		return [
 			decided !== "" && <span class="note">{decided}</span>,
 			should !== undefined && <span class="note bad">{`your code should ${should}`}</span>,
@@ -148,7 +148,7 @@ function scrollToSelection(list: HTMLElement): void {
 }
 
 function stylesOf(row: Row): (string | false)[] {
-	if (row.kind === "output") return [row.kind, row.is_error && "error", row.is_notice === true && "notice"];
+	if (row.kind === "output") return [row.kind, row.is_error ? "error" : row.is_notice === true && "notice"];
 	if (row.kind !== "message") return [row.kind, row.kind === "summary" && isStorm(row) && "storm"];
 	const isRepetition = isIntroduction(row) || wasSentAsCatchUp(row);
 	return [row.kind, groupOf(row) === "prime" && (isRepetition ? "repetition" : "find"), row.duplicate && "duplicate"];
