@@ -222,8 +222,7 @@ export class DhtAddresses {
 
 	/** A dial has failed or a link has closed: schedules the redial. */
 	onLost(now: number, address: string): void {
-		const entry = this.entries.get(address);
-		if (entry === undefined) return;
+		const entry = this.entries.get(address)!;
 		const wasStable =
 			(entry.state === "inbound" || entry.state === "outbound") && now - entry.openedAt >= STABLE_LINK_MS;
 		if (wasStable) entry.absentSince = now;

@@ -69,8 +69,8 @@ export interface PrimeMessage extends Prime {
 export type SignedPrimeMessage = PrimeMessage &
 	Required<Pick<PrimeMessage, "msg_originator_key" | "msg_originator_sig">>;
 
-export function isSigned(message: PrimeMessage): message is SignedPrimeMessage {
-	return message.msg_originator_sig !== undefined;
+export function isSigned(message: AnyMessage | null): message is SignedPrimeMessage {
+	return message?.msg_type === "PRIME" && message.msg_originator_sig !== undefined;
 }
 
 /** The message without its signature, for peers that have not proved a key. */

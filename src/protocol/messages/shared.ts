@@ -225,7 +225,7 @@ function readSignedLease(value: unknown): SignedLease | undefined {
 	if (!Array.isArray(cells) || cells.length > limits.MAX_BLOCKS_PER_LEASE || !cells.every(isCount)) return undefined;
 	// Bounding the exponents bounds the lease's size in JSON, so that a full LEASE message always fits on one line.
 	if ((cells.at(-1) ?? 0) > limits.LARGEST_EXPONENT) return undefined;
-	if (cells.some((block, index) => index > 0 && block <= cells[index - 1]!)) return undefined;
+	if (cells.some((block, index) => block <= (cells[index - 1] ?? -1))) return undefined;
 	return { key, number, cells, seconds, sig };
 }
 
