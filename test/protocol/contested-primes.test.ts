@@ -55,3 +55,17 @@ it("an old prime changes its finder only once there is evidence", () => {
 	expect(node.events("finder-settled")).toMatchObject([{ exponent: PRIME, originator: 7 }]);
 	expect(findersSentTo(withKey)).toEqual([7]);
 });
+
+it.for([
+	["above its largest prime", 11_213],
+	["that it knows to be composite", 4_259],
+] as const)("does not spread an unverified claim %s", ([, exponent]) => {
+	const { node, sender, withKey } = start({ secondsPerTest: 1 });
+	for (const name of ["ann", "bob"]) {
+		const author = node.author(name);
+		sender.sendSigned(exponent, author.key, { msg_originator: 7 });
+		author.publish([exponent, "C", author.key]);
+	}
+	node.pass(5 * SECOND);
+	expect(withKey.got("PRIME").filter(({ data }) => data === exponent)).toEqual([]);
+});

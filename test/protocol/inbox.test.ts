@@ -74,3 +74,11 @@ it("a forged lease counts against the peer that sent it", () => {
 	node.carrier.send("LEASE", [{ ...node.author("ann").signLease([300_000]), seconds: 1 }]);
 	expect(node.of("fault")).toMatchObject([{ link: 1, fault: { code: "bad-signature" } }]);
 });
+
+it("a catch-up by the timer is marked as one", () => {
+	const { node } = knowing127();
+	node.clear();
+	node.pass(35 * SECOND);
+	const sent = node.of("send").filter(({ message }) => message.data === 127);
+	expect(new Set(sent.map(({ isCatchUp }) => isCatchUp))).toEqual(new Set([true]));
+});

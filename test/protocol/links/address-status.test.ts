@@ -172,3 +172,38 @@ it("with --links 0, keeps up to 256 stored peers that it does not dial, each onc
 	expect(stored(node)).toHaveLength(1 + 256);
 	expect(stored(node).filter(({ id }) => id === 7)).toHaveLength(1);
 });
+
+it("with --links 0, still knows when a configured peer was last seen", () => {
+	const node = start({ links: 0, peers: [ADDRESS], restoredPeers: [{ address: ADDRESS, id: 7, lastSeenAt: 5 }] });
+	expect(shown(node).lastSeenAt).toBe(5);
+});
+
+it("starts with more stored peers than it can list", () => {
+	const restoredPeers = Array.from({ length: 257 }, (_, id) => ({ address: `${HOST}:${id + 1}`, id }));
+	expect(stored(start({ restoredPeers }))).toHaveLength(256);
+});
+
+it("forgets an address after four weeks of Unix time", () => {
+	const node = start({ restoredPeers: [{ address: ADDRESS, id: 7, lastSeenAt: unixMs(start()) - 28 * DAY }] });
+	fail(node, "timeout");
+	expect(stored(node)).toHaveLength(1);
+	fail(node, "timeout");
+	expect(stored(node)).toEqual([]);
+});
+
+it("stores peers that have answered first, then those that dialled in, each with the connected ones first", () => {
+	const node = start({ peers: [ADDRESS] });
+	answer(node).close();
+	node.connect({ id: 7, host: HOST }).close();
+	node.pass(SECOND);
+	node.connect({ id: 8 });
+	node.now++;
+	const last = node.connect({ id: 9 });
+	last.close();
+	node.pass(SECOND);
+	expect(stored(node).map(({ id, contact }) => [id, contact])).toEqual([
+		[7, undefined],
+		[8, "indirect"],
+		[9, "indirect"],
+	]);
+});

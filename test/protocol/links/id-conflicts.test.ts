@@ -144,3 +144,45 @@ it("another node with this node's id is not taken for the echo of a dial", () =>
 	node.connect({ id: 5000 });
 	expect(node.events("own-id-met")).toMatchObject([{ direction: "accepted" }]);
 });
+
+it("a connection that claims a peer's id and then sends garbage is not a second node", () => {
+	const node = nodeWithPeer();
+	for (let attempt = 0; attempt < 2; attempt++) {
+		const second = connectAgain(node);
+		for (let line = 0; line < 200; line++) second.sendLine("garbage");
+		expect(second.isOpen).toBe(false);
+	}
+	expect(reportsOf(node)).toEqual({ warnings: 0, rejections: 0 });
+});
+
+it("nothing is reported if the holder of the id leaves first", () => {
+	const node = nodeWithPeer();
+	const second = connectAgain(node);
+	node.peers.get(1).close();
+	node.pass(15 * SECOND);
+	expect([second.isOpen, reportsOf(node)]).toEqual([false, { warnings: 0, rejections: 0 }]);
+});
+
+it("a second node on the peer's own host is reported without doubt when it retries", () => {
+	const node = nodeWithPeer();
+	for (let attempt = 0; attempt < 2; attempt++) {
+		const second = connectAgain(node, { host: "203.0.113.1" });
+		node.msUntil(() => !second.isOpen);
+	}
+	expect(node.events("duplicate-id")).toMatchObject([{ hint: expect.not.stringContaining("harmless") }]);
+});
+
+it("a connection that claims a peer's id is rate-limited like any other", () => {
+	const node = nodeWithPeer();
+	const second = connectAgain(node);
+	for (let attempt = 0; attempt < 2; attempt++) second.send("PROOF", { sig: "s".repeat(86) });
+	second.proveKey(KEY.key);
+	expect(node.events("key-proved")).toHaveLength(1);
+});
+
+it("a remembered address with a second node of a peer's id is shown as failed, and stays stored", () => {
+	const node = new ScriptedNode({ ...NO_WORK, restoredPeers: [{ address: ADDRESS, id: ID }] });
+	node.connect({ id: ID }).proveKey(KEY.key);
+	connectAgain(node, { direction: "dialled", address: ADDRESS }).proveKey(keyOf("bob"));
+	expect(node.core.addresses(node.now)[0]).toMatchObject({ id: ID, state: "failed" });
+});

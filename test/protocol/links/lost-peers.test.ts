@@ -327,3 +327,82 @@ describe("in the DHT", () => {
 		expect(book.addressesToStore(0)).toHaveLength(64);
 	});
 });
+
+describe("a new node with its two links", () => {
+	function linked(): Dialler {
+		const dialler = new Dialler(2, []);
+		for (const id of [1, 2]) dialler.hear(id);
+		dialler.due();
+		for (const id of [1, 2]) dialler.answer(id);
+		return dialler;
+	}
+
+	it.for([
+		[45_000, [at(4)]],
+		[45_001, []],
+	] as const)("rotates %i ms after its first rotation: %j", ([afterMs, dials]) => {
+		const dialler = linked();
+		dialler.hear(3);
+		expect(dialler.due()).toEqual([at(3)]);
+		expect(dialler.book.isExtraDial(at(3)), "a rotation cannot be declined").toBe(false);
+		dialler.book.tcp.onOwnIdMet(0, at(3));
+		dialler.hear(4);
+		expect(dialler.due(afterMs)).toEqual(dials);
+	});
+
+	it("does not rotate to a lost peer, or to another address of a peer", () => {
+		const dialler = linked();
+		dialler.book.restore(0, [lost(3), lost(4)]);
+		expect(dialler.due(), "only the probe").toEqual([at(3)]);
+		dialler.linked.clear();
+		dialler.hear(1, false, at(9));
+		expect(dialler.due()).toEqual([]);
+	});
+
+	it("does not lose count of a link when its peer advertises the address", () => {
+		const dialler = linked();
+		dialler.hear(1, true);
+		dialler.hear(3);
+		dialler.due();
+		expect(dialler.answer(3)).toBe(at(1));
+	});
+});
+
+it("replaces and drops no link while it has too few", () => {
+	const dialler = new Dialler(4, [at(1)]);
+	for (const id of [2, 3, 4, 5]) dialler.hear(id);
+	dialler.due();
+	expect([1, 2, 3].map((id) => dialler.answer(id))).toEqual([null, null, null]);
+	expect(dialler.book.surplus(MINUTE)).toEqual([]);
+});
+
+it("its own address among the configured ones does not keep substitutes connected", () => {
+	const dialler = new Dialler(1, [at(1), at(9)], [lost(2)]);
+	dialler.due();
+	for (const id of [2, 1]) dialler.answer(id);
+	dialler.book.onLost(0, at(9), SELF);
+	expect(dialler.book.surplus(MINUTE)).toEqual([at(2)]);
+});
+
+it("a slow DNS failure does not count as a link that lasted", () => {
+	const dialler = new Dialler(8, ["lab:1"]);
+	dialler.due();
+	dialler.now += 32 * SECOND;
+	dialler.fail("lab:1", "EAI_AGAIN");
+	expect(dialler.failFor(3)).toEqual([[2, "lab:1"]]);
+});
+
+it("a long-absent peer is redialled promptly if it is configured", () => {
+	const dialler = new Dialler(8, [at(1)], [lost(1, { lastSeenAt: -HOUR })]);
+	expect(dialler.failFor(2)).toHaveLength(2);
+});
+
+it("ignores the outcome of a dial whose address it has forgotten", () => {
+	const { book } = new Dialler(8, []);
+	for (const address of [at(1), addressOfKey(keyOf("ann"))]) {
+		book.onRedundant(0, address, 1);
+		book.onDropped(address);
+		book.onLost(0, address);
+	}
+	expect(book.status(0, () => false)).toEqual([]);
+});

@@ -150,6 +150,11 @@ it.for([
 	expect(parseWith(type, { [field]: valid, data: 1 })).toMatchObject({ fault: { field: "data" } });
 });
 
+it("a PIECE is a receipt only if it says so", () => {
+	const data = { hash: KEY, at: 0, bytes: "" };
+	expect(parseWith("PIECE", { data: { ...data, stored: 1 } })).toEqual(parseWith("PIECE", { data }));
+});
+
 it("a HAVE ignores an invalid largest exponent", () => {
 	expect(parseWith("HAVE", { data: have({ largest: "any" }) })).toEqual(parseWith("HAVE", { data: have({}) }));
 });

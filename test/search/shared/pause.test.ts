@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { DAY, HOUR, MINUTE, ScriptedNode, SECOND } from "../core/scripted-node.ts";
-import { ll, OPEN, type Peer, PRIME_RESIDUE, proof, proofBytes, prp } from "../core/scripted-peers.ts";
+import { ll, OPEN, type Peer, proof, proofBytes, prp } from "../core/scripted-peers.ts";
 
 const [A, B] = OPEN as [number, number];
 const leasedBy = (peer: Peer): unknown => peer.got("LEASE").at(-1)?.data[0].cells;
@@ -125,13 +125,11 @@ it("a solo search does not begin during a pause", () => {
 });
 
 it("a paused node does not leave without its check of another node's result", () => {
-	const prime = 756_839;
-	const node = new ScriptedNode({ secondsPerTest: 600, searches: false });
-	node.trusted("ann").publish(ll(prime, PRIME_RESIDUE));
+	const node = new ScriptedNode({ secondsPerTest: 600, searches: false, doubleCheck: 1 });
+	node.trusted("ann").publish(ll(A));
 	node.search();
-	node.pass(MINUTE);
-	expect(node.tests).toEqual([prime]);
-	node.progress.set(prime, 0.5);
+	expect(node.tests).toEqual([A]);
+	node.progress.set(A, 0.5);
 	node.feed({ type: "pause", isPaused: true });
 	node.feed({ type: "leave", isLeaving: true });
 	node.pass(2 * MINUTE);
