@@ -60,8 +60,8 @@ it("the table shows what each node tests, and the progress of the whole search",
 	} as const;
 	const gaps = [{ from: 61_568, below: 61_576, is_held: true }];
 	const testing = [
-		{ ...test, exponent: 61_603 },
-		{ ...test, exponent: 61_609, purpose: "check" as const },
+		{ ...test, exponent: 616_003 },
+		{ ...test, exponent: 616_027, purpose: "check" as const },
 	];
 	const one = new FakeNode(5_001, {
 		name: "Euclid\u001b[31m",
@@ -74,9 +74,9 @@ it("the table shows what each node tests, and the progress of the whole search",
 	expect(lines.join("\n")).toMatchInlineSnapshot(`
 		"Largest prime  2^44497 - 1 (13,395 digits), found by 5001 Euclid?[31m
 
-		Node              Largest      Found by          Tests  Peers  Activity
-		5001 Euclid?[31m  2^44497 - 1  5001 Euclid?[31m  0      0      M61603 LL 43.00 %, 57 s to go, 1 more
-		5002 node 5002    2^2 - 1                        0      0      is asleep
+		Node              Largest      Found by          Tests  Peers  PID  Activity
+		5001 Euclid?[31m  2^44497 - 1  5001 Euclid?[31m  0      0      ?    M616003 LL 43.00 %, 57 s to go, 1 more
+		5002 node 5002    2^2 - 1                        0      0      ?    is asleep
 
 		Exponents      from 2 upwards, according to 5001 Euclid?[31m
 		Done           0 factored, 0 tested once, 0 double-checked, 0 prime, 0 disputed
@@ -163,7 +163,7 @@ it("values that an older node or another program does not report are shown as un
 		]
 	`);
 	const lines = await status(Object.values(OLDER_STATES));
-	expect(lines[4]).toMatch(/^5001 node +2\^17 - 1 +5002 +\? +0 +is asleep$/);
+	expect(lines[4]).toMatch(/^5001 node +2\^17 - 1 +5002 +\? +0 +\? +is asleep$/);
 	expect(lines.join("\n")).not.toMatch(/undefined|NaN|null/);
 });
 

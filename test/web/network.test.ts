@@ -197,7 +197,7 @@ describe("the network", () => {
 
 describe("a primality test", () => {
 	const stateWith = (fields: object) =>
-		readState({ search: { testing: [{ exponent: 9, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
+		readState({ search: { testing: [{ exponent: 900_001, iteration: 1, iterations: 4, eta: 30, ...fields }] } });
 
 	test("is shown if it is long, including the search for factors", () => {
 		expect(longTests(stateWith({ done: 0.1, to_go: 2 }))).toEqual([]);
