@@ -39,7 +39,7 @@ export const STABLE_LINK_MS = 15_000;
  * The minimum redial delay, by the number of links in a row that were not stable. Copies of one node displace each
  * other's links, so each link lasts as long as the other copy waits: the delay must stay below STABLE_LINK_MS.
  */
-const UNSTABLE_PAUSES_MS = [0, 0, 0, 3_000, 6_000, 10_000];
+const UNSTABLE_PAUSES_MS = [0, 0, 0, 7_000, 10_000];
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
 /**
@@ -133,7 +133,7 @@ class Entry {
 	dueAt: number;
 	absentSince: number;
 	dialledAt = -Infinity;
-	/** How many dials in a row were answered, but led to a link that broke within STABLE_LINK_MS. */
+	/** How many links in a row to this node, at any of its addresses, broke within STABLE_LINK_MS. */
 	unstableLinks = 0;
 	readonly history = new AddressHistory();
 
@@ -512,9 +512,10 @@ export class TcpAddresses {
 		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
 		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
-		// The node's learned addresses wait too, or they would be dialled instead.
-		for (const other of hasBroken ? this.#where(({ id, kind }) => id === entry.id && kind === "learned") : []) {
-			other.dueAt = Math.max(other.dueAt, entry.dueAt);
+		for (const other of this.#where(({ id }) => id === entry.id)) {
+			other.unstableLinks = entry.unstableLinks;
+			// The node's learned addresses wait too, or they would be dialled instead.
+			if (hasBroken && other.kind === "learned") other.dueAt = Math.max(other.dueAt, entry.dueAt);
 		}
 		this.#wakeAt(isFull ? now : entry.dueAt);
 	}

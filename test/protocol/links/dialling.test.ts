@@ -577,8 +577,25 @@ describe("links that keep breaking at once", () => {
 
 	it("are redialled ever more slowly, until one lasts", () => {
 		const node = start();
-		expect(times(7, () => breakLink(node))).toEqual([0, 0, 3, 6, 10, 10, 10]);
+		expect(times(7, () => breakLink(node))).toEqual([0, 0, 7, 10, 10, 10, 10]);
 		expect([breakLink(node, MINUTE), breakLink(node)]).toEqual([0, 0]);
+	});
+
+	it("are counted across a node's addresses, and delay no other node", () => {
+		const list = new TcpAddresses(() => 0);
+		const learned = { "a:1": 1, "b:1": 1, "c:1": 1, "other:2": 2 };
+		list.addConfigured(0, "configured:1");
+		for (const [each, id] of [...Object.entries(learned), ["configured:1", 1] as const]) {
+			list.addLearned(0, each, { id, learnedFrom: "private", wasLinked: true });
+		}
+		for (const each of ["a:1", "b:1", "c:1"]) {
+			list.take(0, each);
+			list.onAnswered(each, 1);
+			list.entries.get(each)!.history.failure = { cause: "unknown", hint: "" };
+			list.onLost(0, each);
+		}
+		// Anybody can claim an id, so that never postpones a configured address.
+		expect([...list.entries.values()].map(({ dueAt }) => dueAt / SECOND)).toEqual([0, 7, 7, 7, 0]);
 	});
 
 	it("are redialled promptly if the peer was down in between, as when a student restarts it", () => {
