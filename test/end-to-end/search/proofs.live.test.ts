@@ -3,6 +3,8 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { recordsOf } from "../../../src/search/batch.ts";
+import { DatabaseReader } from "../../../src/storage/reader.ts";
 import { runGimpsNode } from "../../cli/gimps-node.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
@@ -31,15 +33,25 @@ function start(folder: string, port: number, more: readonly string[]): DaemonPro
 	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more], { env: FAST_TIMERS });
 }
 
+/** The exponents for which this node has stored one residue and nothing else. */
+function uncheckedIn(folder: string): number[] {
+	const reader = new DatabaseReader(folder);
+	const byExponent = Map.groupBy([...reader.batches()].flatMap(recordsOf), ({ exponent }) => exponent);
+	reader.close();
+	return [...byExponent].flatMap(([exponent, [first, second]]) => (first.kind === "factor" || second ? [] : exponent));
+}
+
 test("a proof that another node has checked counts as a second test, and both nodes can send it to others", async () => {
 	const port = await freePorts(2);
 	const folder = bed.folder();
 	const one = start(folder, port, []);
 	await one.logged("range settled");
-	const two = start(folder, port + 1, ["--peers", String(port), "--exit-when-done"]);
-	expect((await two.ended).code).toBe(0);
-	expect((await one.end("SIGTERM")).code).toBe(0);
-	for (const node of [one, two]) {
+	const two = start(folder, port + 1, ["--peers", String(port)]);
+	// --exit-when-done would give up on the checks after a fixed time, which a busy machine exceeds.
+	await two.logged("range settled");
+	await expect.poll(() => uncheckedIn(join(folder, `node-${port}`)), { timeout: 200_000 }).toEqual([]);
+	for (const node of [two, one]) {
+		expect((await node.end("SIGTERM")).code).toBe(0);
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
 	const { out } = await runGimpsNode(["results", "--data-dir", folder, "--port", String(port)], { dataDir: folder });
