@@ -9,7 +9,7 @@ type Report = NonNullable<ShownAssignment["report"]>;
 
 export function Assignment({ file, report, errors }: ShownAssignment) {
 	return (
-		<section class="assignment" aria-label="Your function">
+		<section class={classes("assignment", report?.finished === true && "finished")} aria-label="Your function">
 			<fieldset class="rules">
 				<legend>{`${file}: ${report?.verdict ?? "being checked"}`}</legend>
 				{report?.rules.map(({ id, text, status, is_bonus: isBonus }, index) => (

@@ -1,6 +1,7 @@
 // The process that runs one seed of the mode "assignment", inside the namespaces of run-seed.ts. A student with a
 // correct solution lives through random events. The code must never be blamed, and after the events the nodes must be
-// fully connected, with nothing red or orange on the page or in the terminal. Odd seeds use Python.
+// fully connected, with nothing red or orange on the page or in the terminal. Odd seeds use Python, and
+// multiples of 3 use hard mode.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,7 +18,7 @@ const LOOK_INTERVAL_MS = 500;
 const { folder, seed, events, clone }: SeedOptions & { folder: string } = JSON.parse(process.argv[2]!);
 // The end of this process ends all others in its namespaces, so none outlives the test.
 process.stdin.on("end", () => process.exit(1)).resume();
-const student = new Student(folder, seed % 2 === 1 ? "py" : "js");
+const student = new Student(folder, seed % 2 === 1 ? "py" : "js", seed % 3 === 0);
 
 function note(text: string): void {
 	process.stdout.write(`${new Date().toISOString()} ${text}\n`);

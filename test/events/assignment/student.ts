@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { Page } from "playwright-core";
 import type { ClusterState } from "../../../src/http/contract.ts";
-import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { examplesOf, solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { until } from "../../helpers/until.ts";
 import { launch, openPage } from "../../web/browser.ts";
@@ -28,6 +28,12 @@ const READ_ALARMS = `(() => {
 	return outermost.map((each) => each.textContent).filter(Boolean);
 })()`;
 
+/** A solution with its own routines. It sends copies back, which breaks only the bonus rule. */
+function hardSolutionOf(language: Language): string {
+	const { code } = examplesOf("exercise", language).find(({ id }) => id === "hard")!;
+	return code.replace("to: others", "to: state.peers").replace("peer not in (msg_forwarder, msg_originator)", "True");
+}
+
 export class Student {
 	readonly language: Language;
 	/** Whether the file has a mistake, or the dashboard still shows a node that ran one. */
@@ -35,9 +41,11 @@ export class Student {
 	page!: Page;
 	readonly #folder: string;
 	readonly #file: string;
+	readonly #solution: string;
 	#version = 0;
 
-	constructor(folder: string, language: Language) {
+	constructor(folder: string, language: Language, isHardMode: boolean) {
+		this.#solution = isHardMode ? hardSolutionOf(language) : solutionOf(language);
 		this.language = language;
 		this.#folder = folder;
 		this.#file = language === "py" ? "respond.py" : "respond.ts";
@@ -52,7 +60,7 @@ export class Student {
 		({ page: this.page } = await openPage(await launch(), `${DASHBOARD}#nodes`, { viewport }));
 	}
 
-	/** Saves the model solution, which also stores a version number for the cards. `mistake` is a further statement. */
+	/** Saves the solution, which also stores a version number for the cards. `mistake` is a further statement. */
 	save(mistake = ""): void {
 		const version = ++this.#version;
 		const [head, added] =
@@ -60,7 +68,7 @@ export class Student {
 				? ["ttl, data):", `\n    STATE["version"] = ${version}\n    ${mistake}`]
 				: ["const actions = [];", `state.memory.version = ${version} as number; ${mistake}`];
 		this.deservesBlame ||= mistake !== "";
-		writeFileSync(join(this.#folder, this.#file), solutionOf(this.language).replace(head, head + added));
+		writeFileSync(join(this.#folder, this.#file), this.#solution.replace(head, head + added));
 	}
 
 	/** Waits until each node has run the latest version, and the checker has passed it. */
