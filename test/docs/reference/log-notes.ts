@@ -1,11 +1,9 @@
-// What docs/reference/logs.md adds to the sentence of a log line. Every warning and error has a note.
+// What docs/reference/logs.md adds to the sentence of a log line. A sentence that says everything has no note.
 import type { EventName } from "../../../src/daemon/logging/events.ts";
 
 export const LOG_NOTES: Partial<Record<EventName, string>> = {
-	"search-failed":
-		"a test failed (see `err`). Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
-	"check-failed":
-		"a test failed (see `err`). Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
+	"search-failed": "the exponent is tested again later",
+	"check-failed": "the claim stays unverified, unless it is a known Mersenne prime",
 	"keeping-failed": "results cannot be written to disk. The node keeps them in memory and retries every 5 s",
 	"own-mistake":
 		"this machine computed [a wrong residue](../design/search.md#5-restarts-lost-data-and-the-end), and continues with a new key; run `gimps-node torture`",
@@ -22,7 +20,6 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"first-fault":
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
 	banned: "a host violated the protocol too often and is refused for an hour",
-	"claim-refuted": "a peer announced a number that is not prime",
 	"own-id-met": "the node connected to itself, or to another node with the same id; `hint` says which",
 	"duplicate-id": "two nodes with the id `peer` connect to the same third node, which accepts only the first",
 	"peers-remembered":
@@ -43,7 +40,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a browser was refused at the visitor page, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
 	"wrong-password":
 		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all",
-	"table-missed": "with `--join`: the DHT used for peer discovery is not responding",
+	"table-missed": "only with `--join`",
 	"folder-away":
 		"the data folder was deleted or its disk is unavailable. The node suspends writes, and resumes if the folder comes back in time",
 	"folder-locked":
@@ -54,11 +51,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a node is starting for the first time, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has saved tests in `folder`",
 	"new-prime":
 		"this node has found or verified a prime that is not in its list of known ones ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
-	"on-prime-failed": "the `--on-prime` command failed to start or exited with an error",
-	"club-moved-on":
-		"this node or another member is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
-	"members-idle":
-		"this node or another member is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
+	"club-moved-on": "this node is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
+	"members-idle": "those members have [an earlier range](../hunting/club.md#move-on-to-another-range)",
 	"range-apart":
 		"all other nodes are working on exponents less than half, or more than twice, the size of those in this node's range",
 	"nobody-found": "with `--join`: the DHT has no other node with this network name and key",
@@ -66,24 +60,17 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"for example, a computation error was detected and corrected, a compute process died, or a save or a proof cannot be written. `kind` is `save-failed` or `process-died` where that applies. If errors are frequent, test the machine with `gimps-node torture`",
 	ledger:
 		"the database or an imported list was damaged or unreadable, other users could read the node's key, or the node has a new key",
-	disputed: "two keys published different results for an exponent; it is tested again",
-	"key-wrong": "a key published a false result, or two versions of its journal; it is rejected",
-	"key-forked": "a key published a false result, or two versions of its journal; it is rejected",
+	"key-wrong": "the key published a false result; its results no longer count",
+	"key-forked": "a copied or restored data folder can cause this; its owner continues with a new key",
 	"results-dropped":
 		"the node has [no room for more keys](constants.md), and deleted the `results` of some untrusted `keys`",
 	"residue-contradicted":
 		"a test on this node produced a residue that differs from the one in an imported list: one of the two is wrong",
-	"page-refused": "another node sent an invalid batch of results, factor or proof",
-	"factor-refused": "another node sent an invalid batch of results, factor or proof",
-	"proof-refused": "another node sent an invalid batch of results, factor or proof",
-	"proof-deleted":
-		"`--proof-disk` is full: the node deleted a proof that was not exported (`foreign`: another member's), or [keeps](../hunting/graphics-cards.md#disk-and-results) unchecked `proofs` beyond it",
-	"proofs-over-limit":
-		"`--proof-disk` is full: the node deleted a proof that was not exported (`foreign`: another member's), or [keeps](../hunting/graphics-cards.md#disk-and-results) unchecked `proofs` beyond it",
+	"proof-deleted": "`foreign` is true for another member's proof",
+	"proofs-over-limit": "the node [keeps them](../hunting/graphics-cards.md#disk-and-results)",
 	"program-paused":
 		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
 	"processor-behind": "factoring or proof verification cannot keep up with a `program`; logged at most once a day",
-	"proof-failed": "a proof could not be stored or checked on this node; `reason` says why",
 	"log-withheld":
 		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many [`gossip`](../running/monitoring.md#follow-a-prime) lines; `lines` says how many were suppressed",
 	"log-lost":
@@ -95,11 +82,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` sent it with this `ttl` (null: it is the node's own), and it was forwarded to the peers in `sent_to`",
 	summary:
 		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
-	"rumour-started": "somebody started a test broadcast with this `msg_id`",
-	searching:
-		"progress of the search, once a minute, with `stage`, `percent` of that stage and `seconds_to_go` of one test; the other long tests get a line every ten minutes. `seconds_idle` means that the node has computed nothing for that long",
-	"test-progress":
-		"progress of the search, once a minute, with `stage`, `percent` of that stage and `seconds_to_go` of one test; the other long tests get a line every ten minutes. `seconds_idle` means that the node has computed nothing for that long",
+	searching: "once a minute; `percent` refers to the `stage`, and `seconds_to_go` to the whole test",
+	"test-progress": "every ten minutes, for each long test that `searching` does not show",
 	"proof-planned":
 		"the `power` of a test's proof and its `disk_mb`. The power is lower than `wanted` if disk space is short",
 	"peer-missed":
@@ -108,23 +92,19 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"this node found a prime that no peer had announced. Here, in `prime confirmed` and in `gossip`, `gap_below` is the largest exponent if this prime came after it",
 	"prime-confirmed":
 		"this node confirmed another node's prime by testing it; `finder` is null if it does not know who found it",
-	"largest-prime": "this node accepted a new largest prime from a peer; `originator` found it",
 	"finder-settled": "several nodes claim the same discovery; `originator` is credited from now on",
-	"claim-unverified": "a claim could be neither confirmed nor refuted",
 	"key-known": "a key is now trusted because enough of its results were confirmed",
-	"checking-proof": "once a minute while another node's proof is checked: `exponent`, `percent` and `seconds_to_go`",
-	"proof-verified": "another node's proof of a test is valid",
+	"checking-proof": "once a minute",
 	"test-given-up":
 		"another node has taken over the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",
 	"waiting-to-exit": "after `leave` or with `--exit-when-done`; logged whenever the `reason` changes",
 	"cpu-busy": "once per run; see [priority](../running/resources.md#priority)",
-	"test-continued": "a test that was interrupted by a pause, a restart or Sleep has resumed; `done` as above",
+	"test-continued": "a pause, a restart or Sleep had interrupted the test",
 	"member-named":
 		"`key` has signed a name, and is now called `member`. Later lines have that name as `member` alongside `key`, and as `peer_name`, `originator_name` or `finder_name` alongside the node's id",
 	"prime-proved":
-		"a prime was published with its proof; the Lucas-Lehmer test that followed has confirmed it ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
-	"second-run-agrees":
-		"a prime was published with its proof; the Lucas-Lehmer test that followed has confirmed it ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
+		"the Lucas-Lehmer test is still to come ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
+	"second-run-agrees": "follows `prime proved`",
 	"range-settled": "every exponent from `--from` to `--to` has a result, and the node has done its final double checks",
 	"residue-confirmed": "a test on this node produced the same residue as in an imported list (`gimps-node known`)",
 	"results-republished": "after a fork, the node republished `results` from its previous `key`",

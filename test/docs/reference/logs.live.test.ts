@@ -13,9 +13,9 @@ const LEVELS = {
 	debug: "individual messages and other details",
 };
 
-it("every warning and error has a note, and every note a line", () => {
-	const problems = LINES.filter(([, { level }]) => level !== "info" && level !== "debug");
-	expect(problems.map(([event]) => event).filter((event) => !(event in LOG_NOTES))).toEqual([]);
+it("every note belongs to exactly one line", () => {
+	const notes = Object.values(LOG_NOTES);
+	expect(notes.filter((note, index) => notes.indexOf(note) !== index)).toEqual([]);
 	expect(Object.keys(LOG_NOTES).filter((event) => !(event in LOG_LINES))).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-// Tests which addresses a node learns, dials and stores, with the numbers of docs/protocol/base.md.
+// Tests which addresses a node learns, dials and stores, with the numbers of docs/design/links.md.
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { PEER_IS_FULL } from "../../../src/common/connection.ts";
