@@ -109,7 +109,7 @@ export class ProofFetcher {
 
 	/** Whether start() may be called. Verdicts name only the exponent, so its proofs are handled one at a time. */
 	isFree({ exponent, hash }: PublishedProof): boolean {
-		return !this.has(exponent) && !this.#downloads.values().some(({ proof }) => proof.hash === hash);
+		return !this.has(exponent) && ![...this.#downloads.values()].some(({ proof }) => proof.hash === hash);
 	}
 
 	/** Downloads the file unless it is on disk, and has it checked. Calls onFailure if no partner delivers it. */
@@ -176,16 +176,17 @@ export class ProofFetcher {
 
 	/** Notes which files are on disk, and acknowledges the downloads that have just been stored. */
 	onStored(now: number, stored: StoredProofs): void {
-		const partners = this.#dependencies.journals.partners.active();
 		for (const { proof } of this.#downloads.values()) {
-			if (stored.hashes.has(proof.hash) && !this.isStored(proof)) this.acknowledge(now, proof, partners);
+			if (stored.hashes.has(proof.hash) && !this.isStored(proof)) this.acknowledge(now, proof);
 		}
 		this.stored = stored;
 	}
 
-	/** Tells the partners that this node has stored the file, so that they know that theirs is not the only copy. */
-	acknowledge(now: number, { hash }: PublishedProof, partners: readonly Partner[]): void {
-		for (const to of partners) if (!this.#sendReceipt(now, to, hash)) this.#receipts.add({ hash, to });
+	/** Tells the partners, by default all, that this node has stored the file, so that theirs is not the only copy. */
+	acknowledge(now: number, { hash }: PublishedProof, partners?: readonly Partner[]): void {
+		for (const to of partners ?? this.#dependencies.journals.partners.active()) {
+			if (!this.#sendReceipt(now, to, hash)) this.#receipts.add({ hash, to });
+		}
 	}
 
 	/** Notes that the partner is downloading from this node, so both directions must share the link's rate limit. */

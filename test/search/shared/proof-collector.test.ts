@@ -1,0 +1,137 @@
+// Tests which proofs a node with workers downloads ahead of their checks, and when it sends receipts.
+import { expect, it } from "vitest";
+import { reservationToWire } from "../../../src/search/notices.ts";
+import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, LIE, OPEN, type Peer, proof, proofBytes, proofHash, prp } from "../core/scripted-peers.ts";
+
+const [A, B, C] = OPEN as [number, number, number];
+const AMPLE = { member: 1e9, stranger: 1e9 };
+
+class Collector extends ScriptedNode {
+	constructor(options: Options = {}) {
+		super({ ...NO_WORK, secondsPerTest: 32_000, relayedProofBytes: 1e9, ...options });
+		this.carrier.serveProofs([A, B, C]);
+		this.list([]);
+	}
+
+	list(exponents: readonly number[], room = AMPLE): void {
+		this.feed({ type: "proofs-stored", stored: { hashes: new Set(exponents.map(proofHash)), room } });
+	}
+
+	/** Ann offers the proofs. Bob says that he checks them, so this node's turn does not come. */
+	offer(...exponents: readonly number[]): void {
+		this.author("ann").publish(...exponents.flatMap((exponent) => [prp(exponent), proof(exponent)]));
+		this.author("bob").publish(...exponents.map((exponent) => [exponent, "T", 36_000] as const));
+	}
+
+	get collected(): number[] {
+		return this.of("check-proof").flatMap(({ exponent, isHashOnly }) => (isHashOnly ? exponent : []));
+	}
+}
+
+const receiptsOf = (peer: Peer): string[] => peer.got("PIECE").flatMap(({ data }) => (data.stored ? data.hash : []));
+
+it.for<[string, boolean, (node: Collector) => unknown]>([
+	["its author has no work", true, () => {}],
+	["its author holds a lease", false, (node) => node.author("ann").lease([400_000], 3_600)],
+	["its author has reserved a test", false, (node) => node.author("ann").publish(reservationToWire(C, 0.1))],
+	["its author is rejected", false, (node) => node.author("ann").publish(LIE)],
+	["another key has checked it", false, (node) => node.author("bob").publish(checked(A))],
+	["a rejected key has checked it", true, (node) => node.author("eve").publish(checked(A), LIE)],
+	["the node is leaving", false, (node) => node.feed({ type: "leave", isLeaving: true })],
+	["there is just enough room", true, (node) => node.list([], { member: 0, stranger: proofBytes(A) })],
+	["there is room only for members", false, (node) => node.list([], { ...AMPLE, stranger: 0 })],
+	["that room is for its author", true, (node) => (node.trusted("ann"), node.list([], { ...AMPLE, stranger: 0 }))],
+	["it is on disk", false, (node) => node.list([A])],
+])("if %s, a proof is collected: %s", ([, isCollected, act]) => {
+	const node = new Collector({ to: C, searches: false });
+	act(node);
+	node.offer(A);
+	node.pass(10 * SECOND);
+	expect(node.collected).toEqual(isCollected ? [A] : []);
+});
+
+it("a quiet node collects nothing", () => {
+	const node = new Collector({ relayedProofBytes: 0 });
+	node.offer(A);
+	node.pass(10 * SECOND);
+	expect(node.collected).toEqual([]);
+});
+
+it("the proofs of a working author are collected one by one while the first is checked, and settle nothing", () => {
+	const node = new Collector();
+	node.author("ann").lease([400_000], 3_600);
+	node.author("ann").publish(...[A, B, C].flatMap((exponent) => [prp(exponent), proof(exponent)]));
+	node.pass(10 * SECOND);
+	expect(node.collected).toEqual([C]);
+	node.feed({ type: "proof-kept", exponent: C, outcome: "kept" });
+	node.pass(SECOND);
+	expect(node.collected).toEqual([C, B]);
+	expect(node.core.isResolved(C)).toBe(false);
+});
+
+it("a file is acknowledged once it is durable, to all partners, and again on each new link", () => {
+	const node = new Collector();
+	node.offer(A, B);
+	node.pass(2 * SECOND);
+	const partners = [node.carrier, node.partner()];
+	expect(partners.flatMap(receiptsOf)).toEqual([]);
+	node.list([B]);
+	node.list([B]);
+	partners.push(node.partner());
+	expect(partners.map(receiptsOf)).toEqual(partners.map(() => [proofHash(B)]));
+});
+
+it("a stored file is acknowledged to a partner that has connected before its offer is known", () => {
+	const node = new Collector();
+	node.list([A]);
+	node.offer(A);
+	expect(receiptsOf(node.carrier)).toEqual([proofHash(A)]);
+});
+
+it("many receipts keep to the link's rate limit", () => {
+	const node = new Collector();
+	node.offer(...OPEN.slice(0, 100));
+	node.list(OPEN.slice(0, 100));
+	const partner = node.partner();
+	expect(receiptsOf(partner).length).toBeLessThan(50);
+	node.pass(5 * SECOND);
+	expect(receiptsOf(partner)).toHaveLength(100);
+});
+
+it("a file that could not be stored is deleted, not acknowledged, and fetched again later", () => {
+	const node = new Collector();
+	node.offer(A);
+	node.pass(2 * SECOND);
+	node.feed({ type: "proof-kept", exponent: A, outcome: "failed" });
+	expect(node.of("drop-proof")).toMatchObject([{ hash: proofHash(A) }]);
+	node.expectFrom(node.now + 30 * SECOND, () => node.collected.length === 2);
+	expect(receiptsOf(node.carrier)).toEqual([]);
+});
+
+it("an acknowledged file stays when its check fails, and is checked again from disk", () => {
+	const node = new Collector();
+	node.author("ann").lease([400_000], 3_600);
+	node.author("ann").publish(prp(A), proof(A));
+	node.pass(10 * SECOND);
+	node.list([A]);
+	node.clear();
+	node.feed({ type: "proof-checked", exponent: A, verdict: { type: "failed" } });
+	node.pass(MINUTE);
+	expect([...node.of("drop-proof"), ...node.of("store-piece")]).toEqual([]);
+	expect(node.of("check-proof")).toMatchObject([{ exponent: A, isHashOnly: false }]);
+});
+
+it.for([
+	[false, MINUTE],
+	[true, 10 * SECOND],
+] as const)("a leaving node with an old proof (acknowledged: %s) waits %i ms for collectors", ([isStored, ms]) => {
+	const node = new Collector({ from: A, to: B, workers: 2 });
+	node.pass(0);
+	node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: proofHash(A) } });
+	if (isStored) node.carrier.send("PIECE", { hash: proofHash(A), at: 0, bytes: "", stored: true });
+	node.jump(HOUR);
+	node.feed({ type: "leave", isLeaving: true });
+	node.finish(B);
+	expect(node.msUntil(() => node.core.exitObstacle?.type !== "proof-requests", HOUR)).toBe(ms);
+});
