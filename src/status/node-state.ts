@@ -80,6 +80,8 @@ const ADDRESS_STATE = s.object({
 	/** Why the last attempt failed, as a code and in words (protocol/links/diagnosis.ts). */
 	cause: s.textOrNull(),
 	hint: s.textOrNull(),
+	/** Set if the member at this address has exited after `leave`. */
+	has_left: s.optional(s.boolean()),
 });
 
 /** A member of the shared search, identified by its public key. */
@@ -108,8 +110,8 @@ const MEMBER_STATE = s.object({
 /**
  * What a machine of a club is doing. working: it holds a lease or a reservation, or searches without one, as among the
  * smallest exponents. idle: none of that was seen, although its range is not done. relaying: it has no workers. silent:
- * it is neither connected nor renews a lease, and has not said that it leaves. rejected: its key is "wrong" or
- * "forked".
+ * it is neither connected nor renews a lease, and its published status does not explain that. rejected: its key is
+ * "wrong" or "forked".
  */
 export const ACTIVITIES = [
 	"working",

@@ -10,19 +10,24 @@ import { Club, type ClubDependencies } from "./club.ts";
 import { distantWork } from "./distant-work.ts";
 import { MemberList } from "./member-list.ts";
 import { OwnStatus, type OwnStatusDependencies } from "./own-status.ts";
+import type { PeerMemory } from "../peers/peer-memory.ts";
+import { hasLeft } from "./roster.ts";
 import { SoleCopies, type SoleCopiesDependencies } from "./sole-copies.ts";
 import { TakeOver, type TakeOverDependencies } from "./take-over.ts";
 
 const UPDATE_INTERVAL_MS = 2_000;
 
 type PartDependencies = ClubDependencies & OwnStatusDependencies & SoleCopiesDependencies & TakeOverDependencies;
-type Dependencies = PartDependencies & { readonly linkCount: () => number };
+type Dependencies = PartDependencies & { readonly linkCount: () => number; readonly peerMemory: PeerMemory };
 
 /** The club's share of GET /state. */
 export interface ClubReport {
 	readonly members: MemberState[];
 	readonly club: ClubState | null;
 	readonly machines: readonly Member[];
+	/** The addresses of the members that have left, and whether no other member remains. */
+	readonly leftAddresses: ReadonlySet<string>;
+	readonly isLastMember: boolean;
 	readonly warnings: readonly string[];
 	/** An exponent of another node, if all of them work far from this node's range. */
 	readonly distantWork: number | null;
@@ -76,7 +81,11 @@ export class Membership {
 		if (this.#isStale) this.#update();
 		const view = this.#club.observe();
 		const wasApart = this.#node.recent.latest("range-apart") !== undefined;
+		const others = view?.machines.filter(({ trust }) => trust !== "own") ?? [];
+		const leftKeys = new Set(others.filter(hasLeft).map(({ key }) => key));
 		return {
+			leftAddresses: this.#node.peerMemory.addressesOf(leftKeys),
+			isLastMember: others.length > 0 && leftKeys.size === others.length,
 			members: this.#members.list(links),
 			club: view && this.#club.state(view, testing),
 			machines: view?.machines ?? [],

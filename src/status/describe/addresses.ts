@@ -2,13 +2,13 @@
 import type { ShownState } from "../reading.ts";
 import { formatTime, type OverviewTable } from "./overview-parts.ts";
 
-/** One line for each entry of --peers that is not connected, with its diagnosis. */
+/** One line for each entry of --peers that is not connected and has not left, with its diagnosis. */
 export function describeMissingPeers({ addresses = [], awake, linked, name }: ShownState): string[] {
 	// Finding our own address in --peers is normal if all machines share one list. Report it only if this node has no
 	// peers and the address does not match the node's name.
 	const isSeed = (address: string): boolean => linked.length > 0 || address.split(/[.:]/)[0] === name.toLowerCase();
 	return addresses
-		.filter(({ source, state }) => source === "configured" && state !== "connected")
+		.filter(({ source, state, has_left: hasLeft }) => source === "configured" && state !== "connected" && !hasLeft)
 		.filter(({ address, cause }) => cause !== "self" || !isSeed(address))
 		.map(
 			({ address, hint }) =>
