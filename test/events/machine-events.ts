@@ -27,7 +27,7 @@ async function makeBusy({ site, machine, random }: Context): Promise<void> {
 		await site.waitFor(5, () => !existsSync(join(machine.disk, "worktodo.add")), 20);
 		return sleep(random.between(0, 200));
 	}
-	if (machine.role === "relay" || site.mode === "long") return;
+	if (machine.role === "relay" || site.hasLongTests) return;
 	await machine.stop();
 	await machine.start();
 	await sleep(random.between(0, 4_000));

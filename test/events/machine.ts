@@ -39,6 +39,8 @@ export class Machine {
 	/** The names of the events that have involved this machine. They justify certain warnings. */
 	readonly history = new Set<string>();
 	address = "127.0.0.1";
+	/** The value of --hours for its next start. */
+	hours: string | undefined;
 	/** Set after `leave`. */
 	mayExit = false;
 	/** A clock that can be set slows a program down, so only those get one that need it. */

@@ -6,6 +6,7 @@ import { attempt } from "../../src/common/attempt.ts";
 import type { ResultLine } from "./arithmetic.ts";
 import { type Context, fillDisk, lastFor, proofsIn } from "./machine-events.ts";
 import { jsonLines, type Machine } from "./machine.ts";
+import { expectShownAs } from "./silence.ts";
 
 async function crash(machine: Machine): Promise<void> {
 	await machine.stop("SIGKILL", true);
@@ -19,6 +20,18 @@ export async function pause(context: Context): Promise<void> {
 	await lastFor(context, 3, 15);
 	const { stderr } = await machine.command("resume");
 	if (!stderr.includes("continues")) site.fault(`${machine.name} has forgotten its pause: ${stderr}`);
+}
+
+/** The node is outside its --hours. All others must know why it is quiet, even one that restarts meanwhile. */
+export async function offHours({ site, machine, random }: Context): Promise<void> {
+	// Three days from now is not today in any time zone.
+	machine.hours = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3);
+	await machine.stop();
+	await machine.start();
+	await crash(random.pick(site.othersThan(machine)));
+	await expectShownAs(site, machine, "paused", "finished");
+	machine.hours = undefined;
+	await crash(machine);
 }
 
 export async function leave(context: Context): Promise<void> {

@@ -20,7 +20,7 @@ interface Kind {
 }
 
 const NODES: readonly Role[] = ["searcher", "relay"];
-const CLUBS: readonly Mode[] = ["club", "long", "one-name"];
+const CLUBS: readonly Mode[] = ["club", "long", "one-name", "star"];
 
 const KINDS = {
 	kill: { happen: machineEvents.kill, weight: 5 },
@@ -37,7 +37,8 @@ const KINDS = {
 		happen: machineEvents.newAddresses,
 		weight: 1,
 		roles: ["relay"],
-		modes: CLUBS,
+		// The members of a star know no address but the one in their invitation.
+		modes: CLUBS.filter((mode) => mode !== "star"),
 		needsAllNodes: true,
 	},
 	"full-disk": { happen: machineEvents.fullDisk, weight: 4 },
@@ -47,6 +48,7 @@ const KINDS = {
 	"held-terminal": { happen: machineEvents.heldTerminal, weight: 1 },
 	"broken-pipe": { happen: machineEvents.brokenPipe, weight: 1 },
 	pause: { happen: ownerEvents.pause, weight: 2 },
+	"off-hours": { happen: ownerEvents.offHours, weight: 2, roles: ["searcher"], modes: CLUBS, needsAllNodes: true },
 	leave: { happen: ownerEvents.leave, weight: 1, roles: NODES, needsAllNodes: true },
 	"leave-unstored": { happen: ownerEvents.leaveUnstored, weight: 1, roles: ["searcher"], needsAllNodes: true },
 	drop: { happen: ownerEvents.drop, weight: 4, roles: ["searcher"], modes: ["long"] },

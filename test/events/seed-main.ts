@@ -9,6 +9,7 @@ import { shell } from "./machine.ts";
 import { checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
 import type { SeedOptions } from "./run-seed.ts";
 import { liveThrough, planEvents } from "./schedule.ts";
+import { checkDeparture, checkSilence } from "./silence.ts";
 import { type Mode, Site } from "./site.ts";
 
 const { folder, seed, mode, events, clone, checksTimes }: SeedOptions & { folder: string; mode: Mode } = JSON.parse(
@@ -36,7 +37,7 @@ async function finishRange(): Promise<void> {
 	site.isThrottled = false;
 	for (const node of site.nodes) {
 		const { to, left } = (await node.state())!.search;
-		if (to === site.to && (left === 0 || mode !== "long")) continue;
+		if (to === site.to && (left === 0 || !site.hasLongTests)) continue;
 		await node.stop();
 		await node.start();
 	}
@@ -48,14 +49,17 @@ const steps = [
 	() => liveThrough(site, planned),
 	() => site.expectLinks(),
 	finishRange,
+	() => checkSilence(site),
 	async () => results.push(...(await checkResults(site)), ...(await checkWork(site))),
 	() => checkForwarding(site),
 	() => checkNewcomer(site),
 	// A club lets no plain peer in.
 	...(site.isClub ? [] : [() => checkPlainPeers(site)]),
 	...(site.isClub || checksTimes !== true ? [] : [() => checkQuickHealing(site)]),
-	// The nodes of a chain have --links 0, and so dial no former peer.
-	...(mode === "chain" ? [] : [() => checkRedialAfterRestart(site)]),
+	// The nodes of a chain or a star have --links 0, and so dial no former peer.
+	...(mode === "chain" || mode === "star" ? [] : [() => checkRedialAfterRestart(site)]),
+	// Only the members of a club publish that they leave.
+	...(site.isClub ? [() => checkDeparture(site)] : []),
 	() => Promise.all(site.machines.map((machine) => machine.stop())),
 ];
 for (const step of steps) {

@@ -12,8 +12,9 @@ import { FIRST_GROUP, Machine, shell } from "./machine.ts";
  * - club: machines with an invitation that has the address of the founder, who has no workers.
  * - one-name: the same, but the invitation has a name that resolves to all machines.
  * - long: a club whose tests are throttled so much that they are reserved.
+ * - star: the same, but the members meet only through the founder.
  */
-export const MODES = ["plain", "club", "long", "one-name", "chain"] as const;
+export const MODES = ["plain", "club", "long", "one-name", "chain", "star"] as const;
 export type Mode = (typeof MODES)[number];
 
 /** Two rounds of redialling and of anti-entropy, on a busy machine. Only a failing seed waits this long. */
@@ -53,7 +54,7 @@ export class Site {
 		this.top = top;
 		this.mode = mode;
 		this.program = program;
-		const range = mode === "long" ? RANGES.long : RANGES.short;
+		const range = this.hasLongTests ? RANGES.long : RANGES.short;
 		[this.from, this.to, this.#lastExponent] = [range.from, range.first, range.last];
 		this.nodes = ["Ada", "Bob", "Cem", "Dee"].map(
 			(name, index) => new Machine(this, index + 1, name, this.isClub && index === 0 ? "relay" : "searcher"),
@@ -64,6 +65,10 @@ export class Site {
 
 	get isClub(): boolean {
 		return this.mode !== "plain" && this.mode !== "chain";
+	}
+
+	get hasLongTests(): boolean {
+		return this.mode === "long" || this.mode === "star";
 	}
 
 	get machines(): Machine[] {
@@ -96,7 +101,7 @@ export class Site {
 		writeFileSync(join(this.top, "hosts"), `127.0.0.1 localhost\n${entries.join("")}`);
 	}
 
-	argumentsOf({ role, name, number, port, httpPort, disk, dataDir }: Machine): string[] {
+	argumentsOf({ role, name, number, port, httpPort, disk, dataDir, hours }: Machine): string[] {
 		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
 		const words = [
 			this.isClub
@@ -109,8 +114,10 @@ export class Site {
 		const peers: typeof PLAIN_PEERS = isChain ? CHAIN_PEERS : PLAIN_PEERS;
 		if (!this.isClub && number in peers) words.push(`--peers ${peers[number]}`);
 		words.push(isChain ? "--links 0" : "--generate-every 1");
+		if (this.mode === "star") words.push("--links 0");
+		if (hours !== undefined) words.push(`--hours ${hours}`);
 		if (role === "relay") words.push("--workers 0");
-		else if (this.isThrottled && !isChain) words.push(`--throttle ${this.mode === "long" ? 1 : 3}`);
+		else if (this.isThrottled && !isChain) words.push(`--throttle ${this.hasLongTests ? 1 : 3}`);
 		return words.join(" ").split(" ");
 	}
 
@@ -158,19 +165,22 @@ export class Site {
 		return () => repairs.forEach((repair) => repair());
 	}
 
-	/** Waits until each node has a link to each other one or, in a chain, to its neighbours. */
+	/** Waits until each node has a link to each other one or, in a chain or a star, to its neighbours. */
 	async expectLinks(): Promise<void> {
 		await this.expectNone(async () => {
 			const states = await Promise.all(this.nodes.map((node) => node.state()));
 			return this.nodes.flatMap((node, index) => {
 				const linked = new Set(states[index]?.links.map(({ peer }) => peer));
-				const wanted = this.othersThan(node).filter(
-					({ number }) => this.mode !== "chain" || Math.abs(number - node.number) === 1,
-				);
+				const wanted = this.othersThan(node).filter((other) => this.#areNeighbours(node, other));
 				const missing = wanted.filter(({ number }) => !linked.has(states[number - 1]?.id ?? -1));
 				return missing.map(({ name }) => `${node.name} has no link to ${name}`);
 			});
 		});
+	}
+
+	#areNeighbours(one: Machine, other: Machine): boolean {
+		if (this.mode === "star") return one.role === "relay" || other.role === "relay";
+		return this.mode !== "chain" || Math.abs(one.number - other.number) === 1;
 	}
 
 	/** Waits for something that need not happen, and returns whether it did. An error counts as "not yet". */
