@@ -39,7 +39,9 @@ export const STABLE_LINK_MS = 15_000;
  * The minimum redial delay, by the number of links in a row that were not stable. Copies of one node displace each
  * other's links, so each link lasts as long as the other copy waits: the delay must stay below STABLE_LINK_MS.
  */
-const UNSTABLE_PAUSES_MS = [0, 0, 0, 7_000, 10_000];
+const UNSTABLE_PAUSES_MS = [0, 0, 0, 0, 8_000, 10_000];
+/** A link that breaks this soon counts twice. A longer one may have been ended by a person, as with Reset. */
+const INSTANT_BREAK_MS = 2_000;
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
 /**
@@ -507,7 +509,8 @@ export class TcpAddresses {
 		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
 		if (!isFull && wasStable) entry.absentSince = now;
 		const hasBroken = entry.state === "linked" && cause === "unknown" && !wasStable;
-		entry.unstableLinks = hasBroken ? entry.unstableLinks + 1 : 0;
+		const weight = now - entry.dialledAt < INSTANT_BREAK_MS ? 2 : 1;
+		entry.unstableLinks = hasBroken ? entry.unstableLinks + weight : 0;
 		// Forget the duplicate id, or a link to the other node with that id would make this address seem connected.
 		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";

@@ -577,8 +577,9 @@ describe("links that keep breaking at once", () => {
 
 	it("are redialled ever more slowly, until one lasts", () => {
 		const node = start();
-		expect(times(7, () => breakLink(node))).toEqual([0, 0, 7, 10, 10, 10, 10]);
-		expect([breakLink(node, MINUTE), breakLink(node)]).toEqual([0, 0]);
+		expect(times(7, () => breakLink(node))).toEqual([0, 8, 10, 10, 10, 10, 10]);
+		expect(breakLink(node, MINUTE)).toBe(0);
+		expect(times(4, () => breakLink(node, 2 * SECOND))).toEqual([0, 0, 0, 8]);
 	});
 
 	it("are counted across a node's addresses, and delay no other node", () => {
@@ -595,7 +596,7 @@ describe("links that keep breaking at once", () => {
 			list.onLost(0, each);
 		}
 		// Anybody can claim an id, so that never postpones a configured address.
-		expect([...list.entries.values()].map(({ dueAt }) => dueAt / SECOND)).toEqual([0, 7, 7, 7, 0]);
+		expect([...list.entries.values()].map(({ dueAt }) => dueAt / SECOND)).toEqual([0, 10, 10, 10, 0]);
 	});
 
 	it("are redialled promptly if the peer was down in between, as when a student restarts it", () => {
