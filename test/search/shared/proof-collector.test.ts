@@ -51,6 +51,13 @@ it.for<[string, boolean, (node: Collector) => unknown]>([
 	expect(node.collected).toEqual(isCollected ? [A] : []);
 });
 
+it.for([true, false])("a proof far ahead of the search is collected only in a club (%s)", (isPrivate) => {
+	const node = new Collector({ from: 5_000, to: 5_000, isPrivate });
+	node.offer(A);
+	node.pass(10 * SECOND);
+	expect(node.collected).toEqual(isPrivate ? [A] : []);
+});
+
 it("a quiet node collects nothing", () => {
 	const node = new Collector({ relayedProofBytes: 0 });
 	node.offer(A);
