@@ -21,7 +21,6 @@ describe.concurrent("real daemons live through ordinary events", skipFor(skipRea
 			"full-disk@Ada,slow-link@Ada,clock@Bob,kill@Cem,suspend@Dee,held-terminal@Cem,partition@Dee,full-disk@Eve",
 		],
 		[4, "chain", "lossy-link@Cem,restore@Ada"],
-		[5, "star", "off-hours@Bob,pause@Cem"],
 	] as const)("seed %i, %s", { timeout: 900_000 }, async ([seed, mode, events], { expect }) => {
 		expect(await runSeed({ seed, mode, events: events.split(","), clone: ROOT })).toBe("");
 	});

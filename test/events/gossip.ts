@@ -25,7 +25,8 @@ export async function checkTieOfNodes(site: Site): Promise<void> {
 
 /** A test broadcast is never repeated, so only forwarding spreads it. */
 export async function checkForwarding(site: Site): Promise<void> {
-	const origin = site.nodes[0]!;
+	// The centre of a star would reach all nodes directly.
+	const origin = site.nodes[site.mode === "star" ? 1 : 0]!;
 	await site.expectLinks();
 	await fetch(`http://${origin.address}:${origin.httpPort}/rumour`, { method: "POST" });
 	await site.expectNone(async () => {
