@@ -45,8 +45,9 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			if (isClosed(dataDir)) {
 				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
 			}
-			for (const url of findClusters(config).map(({ dashboard }) => dashboard))
-				report(`the cluster in this folder has its own dashboard at ${url}`);
+			for (const { dashboard } of findClusters(config)) {
+				report(`the cluster in this folder has its own dashboard at ${dashboard}`);
+			}
 		}
 		const http = await startClusterHttp({
 			host: config["http-host"],

@@ -541,7 +541,8 @@ export class TcpAddresses {
 			return Math.min(Math.max(now - entry.absentSince, MISCONFIGURED_PAUSE_MS), maxMs);
 		}
 		const capMs = Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
-		return Math.max(this.#random() * capMs, UNSTABLE_PAUSES_MS[entry.unstableLinks] ?? UNSTABLE_PAUSES_MS.at(-1)!);
+		const pauseMs = UNSTABLE_PAUSES_MS[Math.min(entry.unstableLinks, UNSTABLE_PAUSES_MS.length - 1)]!;
+		return Math.max(this.#random() * capMs, pauseMs);
 	}
 
 	/**
