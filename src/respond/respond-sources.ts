@@ -3,10 +3,21 @@
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { sep } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 
 /** Node's cache of the modules that were loaded with require(), by their paths. */
 export const requireCache = createRequire(import.meta.url).cache;
+
+/** How often untilWritten() looks at a file before it accepts that the file is really empty or missing. */
+const WRITE_WAIT = { attempts: 20, intervalMs: 100 };
+
+/** Waits while a file is empty or missing, as it is for a moment when an editor saves it. */
+export async function untilWritten(path: string): Promise<void> {
+	for (let count = 0; count < WRITE_WAIT.attempts && attempt(() => statSync(path).size, 0) === 0; count++) {
+		await sleep(WRITE_WAIT.intervalMs);
+	}
+}
 
 export class SourceFiles {
 	readonly #stamps = new Map<string, string | undefined>();

@@ -40,10 +40,11 @@ export class UserOutput {
 	readFields: () => readonly UserField[] = () => [];
 	/** Called for the first notice of each kind. */
 	onNewNotice: (text: string) => void = () => {};
+	/** The number of the latest line. */
+	sequence = 0;
 	readonly #groups = new Map<string, Group>();
 	/** The notices about this version of the file, without their numbers. */
 	readonly #noticeKinds = new Set<string>();
-	#sequence = 0;
 	/** When the user's code last ran, in Unix seconds. */
 	#ranAt = 0;
 
@@ -81,7 +82,7 @@ export class UserOutput {
 		// Consecutive dropped lines share one notice.
 		if (group.omitted > 1) group.lines.pop();
 		group.lines.push({
-			sequence: ++this.#sequence,
+			sequence: ++this.sequence,
 			timestamp: Date.now() / 1_000,
 			text:
 				group.omitted === 0
@@ -102,13 +103,13 @@ export class UserOutput {
 
 	/**
 	 * Discards the output and the fields of the --respond file's previous version. Keeps what the new version printed
-	 * during its load, which began at `startedAt`.
+	 * during its load, which began after the line `lastOld`.
 	 */
-	discardOldVersion(startedAt: number): void {
+	discardOldVersion(lastOld: number): void {
 		this.#noticeKinds.clear();
 		this.readFields = () => [];
 		for (const group of this.#groups.values()) {
-			group.lines = group.lines.filter(({ timestamp, message }) => timestamp >= startedAt && message === null);
+			group.lines = group.lines.filter(({ sequence, message }) => sequence > lastOld && message === null);
 			group.omitted = 0;
 		}
 	}

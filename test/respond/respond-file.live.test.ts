@@ -12,6 +12,7 @@ import {
 	withReloading,
 } from "../../src/respond/respond-file.ts";
 import type { Message, Respond, State } from "../../src/protocol/respond.ts";
+import { UserOutput } from "../../src/respond/user-output.ts";
 import { TIMER_SCALE } from "../helpers/fast-timers.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-node-respond-"));
@@ -265,4 +266,24 @@ it("a node that restarts continues with the latest version", async () => {
 	await expect.poll(saveAndCheck, { interval: 1_000 }).toContain("respond-reloaded");
 	expect(start()(state, ping)).toEqual([{ do: "remember" }]);
 	isStopping = true;
+});
+
+it("the error of a failed load disappears, even if the next load follows immediately", () => {
+	const output = new UserOutput();
+	output.add("SyntaxError", true, null);
+	const lastOld = output.sequence;
+	output.add("loading", false, null);
+	output.discardOldVersion(lastOld);
+	expect(output.state().output).toMatchObject([{ text: "loading" }]);
+});
+
+it("a file that an editor has emptied, but not yet written, causes no error", async () => {
+	const file = write("saving.py", `${PYTHON_HEAD}\tpass\n`);
+	const events: string[] = [];
+	const respond = withReloading(await readRespond(file), file, { write: (name) => void events.push(name) }, () => true);
+	write("saving.py", "");
+	expect(respond.isReloading!()).toBe(true);
+	await new Promise(setImmediate);
+	write("saving.py", `${PYTHON_HEAD}\tpass\n`);
+	await expect.poll(() => events).toEqual(["respond-reloaded"]);
 });

@@ -14,6 +14,8 @@ export const NODES = [5001, 5002, 5003, 5004];
 const DASHBOARD = "http://127.0.0.1:8080/";
 /** The search ends before it needs much of the processor. All timers keep their defaults. */
 const OPTIONS = ["--to", "1279"];
+/** On an overloaded machine, five Python interpreters take minutes to start. */
+const PATIENCE_MS = 300_000;
 /** Matches the escape sequences for red and yellow. */
 const ALARM_COLOUR = /\[(\d+;)*[39][13]m/;
 /** The red texts that say that something is down, which is true during some events. */
@@ -58,6 +60,7 @@ export class Student {
 		await until("the dashboard answers", () => fetch(DASHBOARD));
 		const viewport = { width: 1_366, height: 768 };
 		({ page: this.page } = await openPage(await launch(), `${DASHBOARD}#nodes`, { viewport }));
+		this.page.setDefaultTimeout(PATIENCE_MS);
 	}
 
 	/** Saves the solution, which also stores a version number for the cards. `mistake` is a further statement. */
