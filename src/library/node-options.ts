@@ -28,7 +28,7 @@ export interface TableOptions {
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
-	/** name to publish; default: a name such as Euler, or with `join` or `lan` the host name */
+	/** name to publish with the results; without it, the node is shown as a name such as Euler, or with `join` or `lan` as its host name */
 	readonly name?: number | string | null | undefined;
 	/** without `join`: number that identifies the node; default: its port, or with `lan` a number derived from its key */
 	readonly id?: number | string | null | undefined;
@@ -74,7 +74,7 @@ export interface TableOptions {
 	readonly kernel?: EitherCase<"auto" | "native" | "native-512" | "native-256" | "wasm-fma-256" | "wasm-fma-128" | "wasm-128"> | undefined;
 	/** memory for stage 2 of P-1, in MiB; with 0, only stage 1 can run; default: a quarter of this machine's memory */
 	readonly memory?: number | string | null | undefined;
-	/** priority of the compute processes, from 0 (normal) to 19 (lowest); default: 19 */
+	/** priority from 0 (normal) to 19 (lowest); if given, it also applies to small tests and checks of primes, which otherwise run at 0; default: 19 */
 	readonly nice?: number | string | undefined;
 	/** percentage of the time spent computing, to keep a laptop cool; default: 100 */
 	readonly throttle?: number | string | undefined;
@@ -92,7 +92,7 @@ export interface TableOptions {
 	readonly proofDisk?: number | string | undefined;
 	/** fraction of results that the network double-checks, from 0 to 1; default: 0.05 */
 	readonly doubleCheck?: number | string | undefined;
-	/** exit when every exponent up to `to` has a result, waiting up to a minute for peers to fetch the results; default: false */
+	/** exit when every exponent up to `to` has a result, after waiting for peers: up to a minute for results, and six hours for proofs; default: false */
 	readonly exitWhenDone?: Flag | undefined;
 	/** seconds between searches for a prime; default: 10, or 0 with `exitWhenDone` */
 	readonly generateEvery?: number | string | null | undefined;
