@@ -58,7 +58,8 @@ export class Contacts {
 			return {
 				...sighting,
 				lastSign: Math.max(sighting.lastSign, isRenewed ? now : 0, old?.lastSign ?? 0),
-				wasConnected: isConnected || old?.wasConnected === true,
+				wasConnected:
+					isConnected || (old?.wasConnected === true && sighting.lastSign <= old.lastSign + CATCH_UP_SECONDS),
 				idleSince: isConnected && leaseEnd === undefined ? (old?.idleSince ?? now) : null,
 				staleLeaseEnd: isStale ? leaseEnd : old?.staleLeaseEnd,
 			};
