@@ -49,7 +49,7 @@ test(
 			expect(anna.hashes(".proof")).toEqual(expect.arrayContaining(dan.hashes(".sent")));
 			annaNode = await anna.start(`--peers=${port}`);
 		};
-		while (anna.hashes(".proof").length < proofs.length) {
+		for (let kills = 0; kills < 5 && anna.hashes(".proof").length < proofs.length; kills++) {
 			await killAnna();
 			const files = anna.hashes("").length;
 			await until(
