@@ -29,6 +29,9 @@ export type CoreChoice = Division & { readonly reason: string };
 
 /** Below this exponent a test ends within about a day on one core. */
 const MIN_LONG_EXPONENT = 20_000_000;
+/** Below about this exponent the transform is too short for threads (usefulThreads() in default-shape.ts). */
+const MIN_THREADED_EXPONENT = 2_000_000;
+const FEW_ASSIGNMENTS = "there are fewer assignments than cores";
 /** Fewer tests on more threads are preferred if they reach this share of the best throughput. */
 const ACCEPTED_SHARE = 0.9;
 /** The thread limit per test. More threads would spend too long waiting for each other. */
@@ -50,6 +53,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly cores: number | "all";
 	/** A typical exponent of the work; 0 if the work cannot use threads. */
 	readonly exponent: number;
+	/** How many tests there are, if no others are expected. */
+	readonly assignments?: number | undefined;
 	readonly dataDir: string;
 	/** The requested proof power (0: no proof; null: the default), and the disk space that each proof may use. */
 	readonly proof: { readonly power: number | null; readonly diskGib: number };
@@ -69,10 +74,13 @@ export function processBytes(exponent: number): number {
  * so that tests in progress can continue. It changes if the number of tests that fit on the machine changes enough.
  */
 export async function divideCores(request: Request, freeBytesOf = freeDiskBytes): Promise<CoreChoice> {
-	const { exponent, dataDir, proof } = request;
+	const { exponent, dataDir, proof, assignments = Infinity } = request;
 	const cores = request.cores === "all" ? physicalCores() : request.cores;
 	const byMemory = Math.floor((SHARE_OF_MEMORY * memoryBytes()) / processBytes(exponent));
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
+		if (exponent >= MIN_THREADED_EXPONENT && assignments < cores && assignments <= byMemory) {
+			return { ...possibleDivisions(cores, assignments).at(-1)!, reason: FEW_ASSIGNMENTS };
+		}
 		const whyNoThreads = cores === 1 ? "only one core is available" : "extra threads would not speed up this work";
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
@@ -80,9 +88,10 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	ensureFolder(dataDir);
 	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
 	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
-	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk));
+	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk, assignments));
 	const mostTests = divisions[divisions.length - 1]!;
 	if (divisions.length === 1) {
+		if (assignments <= Math.min(byMemory, byDisk)) return { ...mostTests, reason: FEW_ASSIGNMENTS };
 		const remedy = byDisk < byMemory && power > 0 ? "; a lower --proof-disk makes room for more" : "";
 		return {
 			...mostTests,

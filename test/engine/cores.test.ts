@@ -58,6 +58,20 @@ describe("the division of cores into workers and threads", () => {
 		expect(choice).toMatchObject({ workers: 3, threads: 1 });
 	});
 
+	it.for([
+		[4, 1, 10_000_139, 1, 4, "fewer assignments"],
+		[4, 3, 10_000_139, 2, 2, "fewer assignments"],
+		[4, 1, 160_000_003, 1, 4, "fewer assignments"],
+		[2, 2, 10_000_139, 2, 1, "would not speed up"],
+		[2, 1, 1_000_003, 2, 1, "would not speed up"],
+	] as const)(
+		"uses %i cores for %i assignments near %i",
+		async ([cores, assignments, exponent, workers, threads, why]) => {
+			const request = { cores, assignments, exponent, dataDir, proof: NO_PROOF, onMeasure: expect.unreachable };
+			expect(await divideCores(request)).toEqual({ workers, threads, reason: expect.stringContaining(why) });
+		},
+	);
+
 	it("stays as an earlier start has stored it", async () => {
 		const key = `${cpus()[0]?.model.trim() ?? process.arch}, 6 cores, exponents near 2^27`;
 		writeFileSync(join(dataDir, "cores.json"), JSON.stringify({ [key]: { workers: 2, threads: 3 } }));

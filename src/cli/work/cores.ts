@@ -38,6 +38,8 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	const { workers, threads, reason } = await divideCores({
 		cores: config.cores,
 		exponent: typicalExponent(assignments, config),
+		// An empty list will be filled later, so it says nothing about the amount of work.
+		assignments: config.primenet || assignments.length === 0 ? undefined : assignments.length,
 		proof: { power: makesProofs(assignments, config) ? config["proof-power"] : 0, diskGib: config["proof-disk"] },
 		dataDir: join(config.dir, DATA_DIR),
 		onMeasure: () => log("benchmarking worker and thread counts; this may take a minute or two"),
