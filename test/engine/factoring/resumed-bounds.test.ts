@@ -30,3 +30,19 @@ it("finishes a saved stage 2 even if a larger B1 is now better", async () => {
 	const search = { method: "P-1", b1: "auto", factoredBits: 0, testsSaved: 200 } as const;
 	expect(await searchFactor({ ...first, search }, context)).toMatchObject(first.search);
 });
+
+it("skips P-1 before a short test, unless it is requested", async () => {
+	const quiet = { dataDir: null, onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} };
+	const factoring = new Factoring({ ...quiet, loadKernel: loadFactorKernel, costs: new CostModel() });
+	expect(await factoring.chooseBounds(185_021, 100)).toEqual({ b1: 0, b2: 0 });
+	expect((await factoring.chooseBounds(300_007, 100)).b1).toBeGreaterThan(0);
+	const context = {
+		...quiet,
+		factoring,
+		squarers: bigIntSquarers,
+		saveIntervalMs: 1e6,
+		signal: new AbortController().signal,
+	};
+	const search = { method: "P-1", b1: "auto", factoredBits: 0, testsSaved: 20 } as const;
+	expect((await searchFactor({ exponent: 1_277, search }, context)).b1).toBeGreaterThan(0);
+});
