@@ -79,7 +79,8 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const byMemory = Math.floor((SHARE_OF_MEMORY * memoryBytes()) / processBytes(exponent));
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		if (exponent >= MIN_THREADED_EXPONENT && assignments < cores && assignments <= byMemory) {
-			return { ...possibleDivisions(cores, assignments).at(-1)!, reason: FEW_ASSIGNMENTS };
+			const divisions = possibleDivisions(cores, assignments);
+			return { ...divisions[divisions.length - 1]!, reason: FEW_ASSIGNMENTS };
 		}
 		const whyNoThreads = cores === 1 ? "only one core is available" : "extra threads would not speed up this work";
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;

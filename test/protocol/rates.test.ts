@@ -33,7 +33,8 @@ it.for([
 it.for(["PING", "PONG"] as const)("reads the rate for %s from KINDS", (type) => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
-	using _rate = vi.spyOn(KINDS[type], "rate", "get").mockReturnValue(KINDS.KEY.rate);
+	using rate = vi.spyOn(KINDS[type], "rate", "get");
+	rate.mockReturnValue(KINDS.KEY.rate);
 	times(3, () => peer.send(type, null));
 	expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
 });

@@ -5,7 +5,6 @@ import { proofIn } from "../../src/search/payloads.ts";
 import { claimsPrime, findersIn, resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
 
 const KEY = "k".repeat(43);
-const RES = "0123456789ABCDEF";
 
 describe("a record", () => {
 	it.for<[WireRecord, object, boolean]>([

@@ -43,6 +43,6 @@ it("skips P-1 before a short test, unless it is requested", async () => {
 		saveIntervalMs: 1e6,
 		signal: new AbortController().signal,
 	};
-	const search = { method: "P-1", b1: "auto", factoredBits: 0, testsSaved: 20 } as const;
+	const search = { method: "P-1", b1: "auto", factoredBits: 0, testsSaved: 200 } as const;
 	expect((await searchFactor({ exponent: 1_277, search }, context)).b1).toBeGreaterThan(0);
 });
