@@ -9,7 +9,8 @@ import { test } from "../../helpers/test-with-bed.ts";
 import { until } from "../../helpers/until.ts";
 
 const PATIENT = { timeout: isFullSweep ? 600_000 : 180_000, interval: 200 };
-const LAST_EXPONENT = isFullSweep ? 10_900 : 9_800;
+/** Neither range has a prime, which a peer would test itself instead of verifying its proof. */
+const [FROM, TO] = isFullSweep ? [10_000, 11_200] : [9_700, 9_800];
 
 test(
 	"a paused member keeps every proof through kills, and verifies each once after its author has left",
@@ -36,7 +37,7 @@ test(
 			};
 		};
 		// Anna's range has no exponent, so she repeats none of Dan's tests.
-		const [dan, anna] = [member("Dan", port, 9_700, LAST_EXPONENT), member("Anna", port + 1, 9_698, 9_698)];
+		const [dan, anna] = [member("Dan", port, FROM, TO), member("Anna", port + 1, 9_698, 9_698)];
 		const danNode = await dan.start();
 		let annaNode = await anna.start();
 		await annaNode.logged("range settled");
