@@ -10,7 +10,7 @@ import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 import { createOrderRunner, type OrderRunner } from "./order-runner.ts";
-import { watchStarvation } from "./starvation.ts";
+import { IS_WATCHED_BY_PARENT, watchStarvation } from "./starvation.ts";
 import { Tasks } from "./tasks.ts";
 import { startThrottling } from "./throttle.ts";
 
@@ -63,7 +63,7 @@ function onOrder(order: Order): void {
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));
 	const capabilities = await findCapabilities(settings, (line, kind) => send({ type: "log", line, kind }));
-	watchStarvation(settings, (isStarved) => send({ type: "starvation", isStarved }));
+	if (!IS_WATCHED_BY_PARENT) watchStarvation(settings, (isStarved) => send({ type: "starvation", isStarved }));
 	trySetPriority(settings.nice);
 	const slowdown = startThrottling(settings, () => running !== undefined);
 	send({ type: "ready", ...capabilities.report });

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
 import { extname } from "node:path";
 import { createInterface } from "node:readline";
+import { IS_WATCHED_BY_PARENT, watchStarvation } from "./starvation.ts";
 import { atExit } from "../../platform/at-exit.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { needsOwnSession, NORMAL_PRIORITY, trySetPriority } from "../../platform/priority.ts";
@@ -66,6 +67,11 @@ export class ComputeProcess {
 			if (!hasWorkToSave) this.kill();
 		});
 		void promise.then(cancelKill);
+		if (IS_WATCHED_BY_PARENT && child.pid !== undefined) {
+			const onChange = (isStarved: boolean): void => listener.onReport({ type: "starvation", isStarved });
+			const timer = watchStarvation(settings, onChange, child.pid);
+			void promise.then(() => clearInterval(timer));
+		}
 		let hasStarted = false;
 		/** The child's output before it reports "started". If start-up fails, the first error here gives the reason. */
 		const earlyLines: string[] = [];
