@@ -7,7 +7,7 @@
 import { printableName } from "../common/printable-name.ts";
 import type { DecodedBatch } from "./batch.ts";
 import { type MemberStatus, statusIn } from "./member-status.ts";
-import type { WireRecord } from "./record.ts";
+import type { JournalRecord } from "./record.ts";
 
 const MAX_NAME_LENGTH = 64;
 /**
@@ -57,7 +57,7 @@ interface PublishedTest {
 	readonly shift: number;
 }
 
-export function nameToWire(name: string): WireRecord {
+export function nameToWire(name: string): JournalRecord {
 	return [NAME_EXPONENT, "N", name];
 }
 

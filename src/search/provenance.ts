@@ -2,7 +2,7 @@
 // The search does not read them: they let any member of a private network report the test to GIMPS under the right
 // program name. Nodes of earlier releases forward these records, but write none.
 import { isCount } from "../common/json-values.ts";
-import type { WireRecord } from "./record.ts";
+import type { JournalRecord } from "./record.ts";
 
 export type Provenance = OwnEngineRun | OtherProgramRun;
 
@@ -23,7 +23,7 @@ interface OtherProgramRun {
 const MAX_LINE_LENGTH = 4_000;
 
 /** Encodes a provenance record. In a journal it follows the record that describes the proof. */
-export function provenanceToWire(exponent: number, provenance: Provenance): WireRecord {
+export function provenanceToWire(exponent: number, provenance: Provenance): JournalRecord {
 	if ("programLine" in provenance) {
 		const { programLine } = provenance;
 		return [exponent, "O", programLine.length <= MAX_LINE_LENGTH ? programLine : ""];
@@ -33,7 +33,7 @@ export function provenanceToWire(exponent: number, provenance: Provenance): Wire
 }
 
 /** The inverse of provenanceToWire(); undefined for any other record, and for a malformed one. */
-export function provenanceIn([, kind, text, transformLength, errors, failedChecks]: WireRecord):
+export function provenanceIn([, kind, text, transformLength, errors, failedChecks]: JournalRecord):
 	| Provenance
 	| undefined {
 	if (typeof text !== "string") return undefined;

@@ -9,7 +9,7 @@ import { attempt } from "../common/attempt.ts";
 import { isCount, isKey } from "../common/json-values.ts";
 import { fieldsOf } from "../common/loose-json.ts";
 import type { StoredPeer } from "../protocol/events.ts";
-import { type EncodedRecord, isWireRecord } from "../protocol/messages/shared.ts";
+import { type EncodedRecord, isEncodedRecord } from "../protocol/messages/shared.ts";
 import { CHECK_REASONS } from "../search/shared/checks/checks.ts";
 import type { Fork, StoredLease } from "../search/shared/events.ts";
 import type { StoredState, StoredPrime } from "./types.ts";
@@ -142,7 +142,7 @@ function isStoredPeer(value: unknown): boolean {
  */
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),
-	unwritten: listOf(isWireRecord),
+	unwritten: listOf(isEncodedRecord),
 	unwrittenTimes: listOf(isCount),
 	delivered: withFields({ key: isText, seq: isCount }),
 	agenda: withFields({

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { createEngine } from "../../src/library/engine.ts";
-import type { WireRecord } from "../../src/search/record.ts";
+import type { JournalRecord } from "../../src/search/record.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { FAST_TIMERS } from "../helpers/fast-timers.ts";
@@ -135,7 +135,7 @@ test("only what is verified is exported, each result once, and never under a wro
 		if (isFlipped) proof[proof.length - 100]! ^= 1;
 		const name = hash("sha256", proof, "base64url");
 		writeFileSync(join(node, "proofs", `${name}.proof`), proof);
-		const records: WireRecord[] = [
+		const records: JournalRecord[] = [
 			[exponent, "R", res64, shift],
 			[exponent, "P", power, proof.length, name],
 		];

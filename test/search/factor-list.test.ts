@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { packFactors, resultsIn } from "../../src/search/record.ts";
-import { isWireRecord } from "../../src/protocol/messages/shared.ts";
+import { isEncodedRecord } from "../../src/protocol/messages/shared.ts";
 import { MAX_BATCH_BYTES, recordsOf } from "../../src/search/batch.ts";
 
 const FACTORS = [
@@ -20,7 +20,7 @@ describe("a list of factors in one record", () => {
 	it("is read back unchanged, and marks the factors as imported", () => {
 		expect(packFactors([])).toEqual([]);
 		const record = packFactors(FACTORS)[0]!;
-		expect(isWireRecord(JSON.parse(JSON.stringify(record)))).toBe(true);
+		expect(isEncodedRecord(JSON.parse(JSON.stringify(record)))).toBe(true);
 		const read = recordsOf({ records: [record, [127, "L", "0000000000000000", 5]] });
 		expect(read).toEqual([
 			...FACTORS.map((factor) => ({ kind: "factor", ...factor, isListed: true })),
@@ -50,7 +50,7 @@ describe("a list of factors in one record", () => {
 			[11, "K", 23, 5],
 			[11, "K", "23", "0 1"],
 		]) {
-			expect(isWireRecord(bad)).toBe(false);
+			expect(isEncodedRecord(bad)).toBe(false);
 		}
 	});
 

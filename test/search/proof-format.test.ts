@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
 import { type Batch, recordsOf } from "../../src/search/batch.ts";
-import { isWireRecord, readBatches, readProofPiece } from "../../src/protocol/messages/shared.ts";
+import { isEncodedRecord, readBatches, readProofPiece } from "../../src/protocol/messages/shared.ts";
 import { base64Length, proofsOf, proofToWire } from "../../src/search/payloads.ts";
-import { resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
+import { resultsIn, toWire, type JournalRecord } from "../../src/search/record.ts";
 
 const HASH = "a-_0".repeat(11).slice(1);
 const PROOF = { exponent: 10_007, power: 3, bytes: 4 * 1_251 + 60, hash: HASH };
 
-function batch(...records: WireRecord[]): Batch {
+function batch(...records: JournalRecord[]): Batch {
 	return { key: HASH, seq: 1, prev: "", time: 1, records, sig: "s".repeat(86) };
 }
 
@@ -27,7 +27,7 @@ describe("a proof in a batch", () => {
 		["is shorter than its residues", [10_007, "P", 3, 4 * 1_251, HASH]],
 		["is longer than its residues and lines", [10_007, "P", 3, 4 * 1_251 + 129, HASH]],
 		["has no hash", [10_007, "P", 3, PROOF.bytes, "short"]],
-	])("is ignored if it %s", (_, wire) => expect(proofsOf(batch(wire as unknown as WireRecord))).toEqual([]));
+	])("is ignored if it %s", (_, wire) => expect(proofsOf(batch(wire as unknown as JournalRecord))).toEqual([]));
 });
 
 describe("a residue from the check of a proof", () => {
@@ -35,7 +35,7 @@ describe("a residue from the check of a proof", () => {
 		const record = { kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 0, isByProof: true } as const;
 		expect(toWire(record)).toEqual([10_007, "V", "0123456789ABCDEF"]);
 		expect(resultsIn(toWire(record))).toEqual([record]);
-		expect(isWireRecord([10_007, "V", "0123"])).toBe(false);
+		expect(isEncodedRecord([10_007, "V", "0123"])).toBe(false);
 	});
 });
 

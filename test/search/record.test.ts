@@ -2,12 +2,12 @@
 import { describe, expect, it } from "vitest";
 import { reservationIn, turnIn } from "../../src/search/notices.ts";
 import { proofIn } from "../../src/search/payloads.ts";
-import { claimsPrime, findersIn, resultsIn, toWire, type WireRecord } from "../../src/search/record.ts";
+import { claimsPrime, findersIn, resultsIn, toWire, type JournalRecord } from "../../src/search/record.ts";
 
 const KEY = "k".repeat(43);
 
 describe("a record", () => {
-	it.for<[WireRecord, object, boolean]>([
+	it.for<[JournalRecord, object, boolean]>([
 		[[7, "F", "3"], { kind: "factor", factor: "3" }, false],
 		[[7, "F", "3", 100], { kind: "factor", factor: "3", b1: 100 }, false],
 		[[7, "L", "0".repeat(16), 5], { kind: "LL", res64: "0".repeat(16), shift: 5 }, true],
@@ -20,7 +20,7 @@ describe("a record", () => {
 		expect(claimsPrime(resultsIn(wire)[0]!)).toEqual(isPrime);
 	});
 
-	it.for<[WireRecord, boolean]>([
+	it.for<[JournalRecord, boolean]>([
 		[[17, "P", 1, 7, KEY], true],
 		[[17, "P", 1, 6, KEY], false],
 		[[17, "P", 12, 39 + 128, KEY], true],

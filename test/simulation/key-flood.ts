@@ -8,14 +8,14 @@ import { headOf } from "../../src/search/payloads.ts";
 import { MAX_HEADS_PER_MESSAGE } from "../../src/search/limits.ts";
 import { batchText } from "../../src/search/batch.ts";
 import type { Batch } from "../../src/search/batch.ts";
-import type { WireRecord } from "../../src/search/record.ts";
+import type { JournalRecord } from "../../src/search/record.ts";
 
 export interface KeyFloodOptions extends HostileOptions {
 	/** The number of the first key. */
 	readonly first?: number;
 	readonly keys: number;
 	/** The records in the single batch of each key. */
-	readonly records: (key: number) => readonly WireRecord[];
+	readonly records: (key: number) => readonly JournalRecord[];
 }
 
 export class KeyFlood extends HostilePeer {

@@ -3,7 +3,7 @@
 import { createHash, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { type HashedBatch, type Batch, batchText } from "../../src/search/batch.ts";
 import type { Want } from "../../src/search/payloads.ts";
-import type { WireRecord } from "../../src/search/record.ts";
+import type { JournalRecord } from "../../src/search/record.ts";
 import type { StoredLease } from "../../src/search/shared/events.ts";
 import type { NodeDatabase } from "../../src/storage/node-database.ts";
 
@@ -29,7 +29,7 @@ export class JournalMaker {
 	}
 
 	/** Returns the next batch. */
-	batch(records: readonly WireRecord[], time: number = 1_800_000_001 + this.#seq): HashedBatch {
+	batch(records: readonly JournalRecord[], time: number = 1_800_000_001 + this.#seq): HashedBatch {
 		const unsigned = { key: this.key, seq: ++this.#seq, prev: this.#hash, time, records };
 		const text = batchText(unsigned);
 		this.#hash = createHash("sha256").update(text).digest("base64url");
@@ -66,7 +66,7 @@ export function leaseOf(number: number): StoredLease {
 	return { number, cells: [], until: 0 };
 }
 
-export function residue(exponent: number): WireRecord {
+export function residue(exponent: number): JournalRecord {
 	const res64 = BigInt.asUintN(64, BigInt(exponent) * 0x9e3779b97f4a7c15n)
 		.toString(16)
 		.toUpperCase()

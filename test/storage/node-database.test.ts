@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { type HashedBatch, batchText } from "../../src/search/batch.ts";
-import { PACKED_NUMBERS, type WireRecord } from "../../src/search/record.ts";
+import { PACKED_NUMBERS, type JournalRecord } from "../../src/search/record.ts";
 import { MAX_BATCHES_PER_WANT } from "../../src/search/limits.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
@@ -217,7 +217,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
 		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
 		await database.write({ batches: batches.flat() });
-		const special: WireRecord[] = [
+		const special: JournalRecord[] = [
 			[67, "F", "193707721"],
 			[89, "X", "a kind of later days"],
 			[279_999_999, "R", "FFFFFFFFFFFFFFFF", 279_999_998],

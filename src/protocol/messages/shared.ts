@@ -125,7 +125,7 @@ export interface Batch {
  * A journal record with its true exponent. The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K
  * (list of factors), C (finders), N (name), S (status), and those of search/notices.ts.
  */
-export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
+export type JournalRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
 declare const encoded: unique symbol;
 
@@ -151,17 +151,17 @@ function readBatch(value: unknown): Batch | undefined {
 	if (!Array.isArray(records) || records.length === 0 || records.length > limits.MAX_RECORDS_PER_BATCH) {
 		return undefined;
 	}
-	if (!records.every(isWireRecord)) return undefined;
+	if (!records.every(isEncodedRecord)) return undefined;
 	return { key, seq, prev: prev as string, time, records, sig };
 }
 
 /** Whether the value is a record that every release accepts in a batch. Its kind may be unknown to this version. */
-export function isWireRecord(wire: unknown): wire is EncodedRecord {
+export function isEncodedRecord(wire: unknown): wire is EncodedRecord {
 	return isRecordUpTo(limits.MAX_LEGACY_EXPONENT, wire);
 }
 
 /** Whether the value is a well-formed record whose exponent is at most `maxExponent`. */
-export function isRecordUpTo(maxExponent: number, wire: unknown): wire is WireRecord {
+export function isRecordUpTo(maxExponent: number, wire: unknown): wire is JournalRecord {
 	if (!Array.isArray(wire) || wire.length > limits.MAX_RECORD_FIELDS) return false;
 	const [exponent, kind, first, second] = wire as readonly unknown[];
 	if (!isCount(exponent) || exponent < 3 || exponent > maxExponent || typeof kind !== "string") {

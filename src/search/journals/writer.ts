@@ -5,9 +5,9 @@
 // timestamp is fixed when it is first stored.
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
-import { type EncodedRecord, isWireRecord } from "../../protocol/messages/shared.ts";
+import { type EncodedRecord, isEncodedRecord } from "../../protocol/messages/shared.ts";
 import { decodeRecord, encodeRecord } from "../large-records.ts";
-import type { WireRecord } from "../record.ts";
+import type { JournalRecord } from "../record.ts";
 import { event, type SearchChange } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
@@ -74,18 +74,18 @@ export class Writer {
 	 * Queues a record for the next batch. If no other result is expected soon, the batch is due immediately, since
 	 * waiting would only risk losing the record.
 	 */
-	add(now: number, record: WireRecord, nextResultInMs = 0): void {
+	add(now: number, record: JournalRecord, nextResultInMs = 0): void {
 		this.#add(now, { record: encodeRecord(record), time: undefined }, nextResultInMs);
 	}
 
 	/** Queues a record that a former key of this node published, keeping its original `time` (Unix seconds). */
-	addAgain(now: number, record: WireRecord, time: number): void {
+	addAgain(now: number, record: JournalRecord, time: number): void {
 		this.#add(now, { record: encodeRecord(record), time }, 0);
 	}
 
 	#add(now: number, pending: Pending, nextResultInMs: number): void {
 		// Drop an invalid record, such as an overlong factor. Peers would refuse its batch, and hence all later ones.
-		if (!isWireRecord(pending.record)) return;
+		if (!isEncodedRecord(pending.record)) return;
 		this.#pending.push(pending);
 		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : this.#dependencies.timing.batchMs;
 		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);
@@ -93,7 +93,7 @@ export class Writer {
 	}
 
 	/** Stops signing with this key. Pending records that pass the filter are saved for the next key. */
-	retire(now: number, isKept: (record: WireRecord) => boolean): void {
+	retire(now: number, isKept: (record: JournalRecord) => boolean): void {
 		this.isRetired = true;
 		this.#pending = this.#pending.filter(({ record }) => isKept(decodeRecord(record)));
 		this.write(now);

@@ -6,7 +6,7 @@ import { type Batch, batchText } from "../../../src/search/batch.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length, type Head, leaseText, type SignedLease } from "../../../src/search/payloads.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { prpResidueOf, residueOf } from "../../simulation/residues.ts";
 import { hashOf, keyOf, signature } from "../../simulation/simulated-crypto.ts";
 import { factorOf, refutes } from "../../simulation/small-factors.ts";
@@ -136,7 +136,7 @@ export class Author {
 	}
 
 	/** Adds a batch to its journal, without telling anybody. */
-	sign(records: readonly WireRecord[] = [[3, "X"]], fields: Partial<Batch> = {}): Batch {
+	sign(records: readonly JournalRecord[] = [[3, "X"]], fields: Partial<Batch> = {}): Batch {
 		const { key, batches } = this;
 		const prev = batches.length === 0 ? "" : hashOf(batchText(batches.at(-1)));
 		const time = Math.floor((this.#node.now + this.#node.clockLagMs) / 1_000);
@@ -146,7 +146,7 @@ export class Author {
 	}
 
 	/** Signs a batch, and lets time pass until the node has fetched it. */
-	publish(...records: WireRecord[]): void {
+	publish(...records: JournalRecord[]): void {
 		this.sign(records);
 		this.deliver();
 	}
@@ -195,13 +195,13 @@ export const FACTORABLE = OPEN.filter((exponent) => factorOf(exponent) !== null)
 export const WRONG = "00000000DEADBEEF";
 export const PRIME_RESIDUE = "0000000000000000";
 
-export const ll = (exponent: number, res64 = residueOf(exponent)): WireRecord => [exponent, "L", res64, 2];
-export const prp = (exponent: number, res64 = prpResidueOf(exponent)): WireRecord => [exponent, "R", res64, 2];
-export const checked = (exponent: number, res64 = prpResidueOf(exponent)): WireRecord => [exponent, "V", res64];
-export const factor = (exponent: number): WireRecord => [exponent, "F", factorOf(exponent)!];
+export const ll = (exponent: number, res64 = residueOf(exponent)): JournalRecord => [exponent, "L", res64, 2];
+export const prp = (exponent: number, res64 = prpResidueOf(exponent)): JournalRecord => [exponent, "R", res64, 2];
+export const checked = (exponent: number, res64 = prpResidueOf(exponent)): JournalRecord => [exponent, "V", res64];
+export const factor = (exponent: number): JournalRecord => [exponent, "F", factorOf(exponent)!];
 export const proofBytes = (exponent: number, power = 5): number => (power + 1) * Math.ceil(exponent / 8) + 100;
 export const proofHash = (exponent: number): string => keyOf(`file ${exponent}`);
-export const proof = (exponent: number, power = 5): WireRecord => [
+export const proof = (exponent: number, power = 5): JournalRecord => [
 	exponent,
 	"P",
 	power,
@@ -209,7 +209,7 @@ export const proof = (exponent: number, power = 5): WireRecord => [
 	proofHash(exponent),
 ];
 /** A false factor, for which a key is rejected at once. */
-export const LIE: WireRecord = [299_993, "F", "7"];
+export const LIE: JournalRecord = [299_993, "F", "7"];
 
 export function times<Item>(count: number, make: (index: number) => Item): Item[] {
 	return Array.from({ length: count }, (_, index) => make(index));

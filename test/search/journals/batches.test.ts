@@ -1,7 +1,7 @@
 // Tests when a node signs its results, and how it fills its batches.
 import { expect, it } from "vitest";
 import { batchText, byteLength } from "../../../src/search/batch.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { factor, FACTORABLE, times } from "../core/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
@@ -67,7 +67,7 @@ it("500 records are signed at once", () => {
 	expect(batchesOf(node).map(({ records }) => records.length)).toEqual([500]);
 });
 
-it.for<[string, WireRecord[], number[]]>([
+it.for<[string, JournalRecord[], number[]]>([
 	["500 records", times(501, () => [3, "X"]), [500, 1]],
 	["32,256 bytes", times(400, () => [3, "X", "x".repeat(89)]), [318, 82]],
 ])("a batch has at most %s, and the rest follows 5 s later", ([, unwritten, counts]) => {

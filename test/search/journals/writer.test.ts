@@ -1,6 +1,6 @@
 // What becomes of the records that wait for a batch when the node stops or retires its key.
 import { expect, test } from "vitest";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { JournalsUnderTest } from "./journals-under-test.ts";
 
 // A record on the wire is [exponent, kind, ...]. "L" is a Lucas-Lehmer test with its residue and shift,
@@ -18,8 +18,8 @@ test("a wrong result that was saved during a recovery is not left for the next k
 test("a stop writes the results that wait behind long lists of factors", () => {
 	const node = new JournalsUnderTest();
 	// Three lists of 28 KB do not fit into one batch.
-	const list: WireRecord = [11, "K", 11, "0 1 ".repeat(7_000)];
-	const result: WireRecord = [5_003, "L", "1111111111111111", 1];
+	const list: JournalRecord = [11, "K", 11, "0 1 ".repeat(7_000)];
+	const result: JournalRecord = [5_003, "L", "1111111111111111", 1];
 	for (const record of [list, list, list, result]) node.journals.writer.add(0, record);
 	node.journals.writer.flush(0);
 	expect(node.outputsOfType("store").at(-1)?.change.batches?.[0]?.batch.records).toContain(result);
@@ -29,7 +29,7 @@ test.for([
 	["all were saved", 2],
 	["only the wrong one was saved", 1],
 ] as const)("a retired key leaves the right results if %s", ([, savedCount]) => {
-	const records: WireRecord[] = [
+	const records: JournalRecord[] = [
 		[5_003, "L", "2222222222222222", 1],
 		[5_009, "L", "1111111111111111", 1],
 	];

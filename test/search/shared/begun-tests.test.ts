@@ -1,15 +1,15 @@
 // Tests that begun tests continue, and how long ones are reserved and given up.
 import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 
 const [A, B, C] = OPEN as [number, number, number];
-const reserve = (exponent: number, done = 0): WireRecord => [exponent, "A", Math.round(done * 1e6)];
-const reservations = (node: ScriptedNode): WireRecord[] => node.published.filter(([, kind]) => kind === "A");
+const reserve = (exponent: number, done = 0): JournalRecord => [exponent, "A", Math.round(done * 1e6)];
+const reservations = (node: ScriptedNode): JournalRecord[] => node.published.filter(([, kind]) => kind === "A");
 const stored = (node: ScriptedNode) => node.stores("agenda").at(-1)?.change.agenda!.tests ?? [];
 
 /** A node that has done this share of its only test, by default one of 1,000 s. */
@@ -178,7 +178,7 @@ describe("a begun test", () => {
 		expect(stored(node)).toEqual([]);
 	});
 
-	it.for<[string, WireRecord]>([
+	it.for<[string, JournalRecord]>([
 		["is just behind", reserve(A, 0.18)],
 		["has a result that is not trusted", ll(A)],
 	])("continues after a restart although another key %s", ([, record]) => {
@@ -600,7 +600,7 @@ describe("the reservation of another key", () => {
 		expect(node.shared.reservations).toMatchObject(shown(writtenAt));
 	});
 
-	it.for<[string, WireRecord[], number?]>([
+	it.for<[string, JournalRecord[], number?]>([
 		["is below the range", [reserve(299_993)]],
 		["is above the range", [reserve(C)]],
 		["is not of a prime", [reserve(A + 2)]],

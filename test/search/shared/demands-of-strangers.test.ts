@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	factor,
@@ -23,7 +23,7 @@ import { factorOf } from "../../simulation/small-factors.ts";
 
 const A = OPEN[0]!;
 const OTHER_WRONG = "00000000BADC0FFE";
-const offer = (exponent: number, res64?: string, power = 5): WireRecord[] => [
+const offer = (exponent: number, res64?: string, power = 5): JournalRecord[] => [
 	prp(exponent, res64),
 	proof(exponent, power),
 ];

@@ -1,10 +1,10 @@
 // Residues and offers of proofs cost an untrusted key nothing, so they must not stop a node's work.
 import { expect, it } from "vitest";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { OPEN, openFrom, proof, prp, WRONG } from "../core/scripted-peers.ts";
 
-function offer(exponent: number, res64?: string): WireRecord[] {
+function offer(exponent: number, res64?: string): JournalRecord[] {
 	return [prp(exponent, res64), proof(exponent)];
 }
 

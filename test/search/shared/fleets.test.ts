@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { MAX_JOURNALS } from "../../../src/search/limits.ts";
 import { reservationToWire } from "../../../src/search/notices.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { MINUTE, type Options, ScriptedNode } from "../core/scripted-node.ts";
 import { openFrom, prp } from "../core/scripted-peers.ts";
 
@@ -13,7 +13,7 @@ const KEYS = 1.05 * MAX_JOURNALS;
 const EXPONENTS = openFrom(HUNT.from, KEYS);
 
 /** A node that has fetched one journal for each of these records. */
-function nodeWith(records: readonly WireRecord[], options: Options): ScriptedNode {
+function nodeWith(records: readonly JournalRecord[], options: Options): ScriptedNode {
 	const node = new ScriptedNode({ ...HUNT, ...options });
 	const heads = records.map((record, index) => {
 		const job = node.author(`job ${index}`);

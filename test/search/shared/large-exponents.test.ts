@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { decoded } from "../../../src/search/batch.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { summarize } from "../../../src/search/journal-summaries.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, MINUTE, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { type Peer, times } from "../core/scripted-peers.ts";
 
@@ -50,7 +50,7 @@ describe("a large record", () => {
 		expect(node.tests).toEqual([]);
 	});
 
-	it.for<[WireRecord]>([
+	it.for<[JournalRecord]>([
 		[[3, `F@${FACTORED}`, "no number"]],
 		[[3, `R@${FACTORED}`, RES64, FACTORED]],
 		[[5, `F@${FACTORED}`, FACTOR]],

@@ -3,7 +3,7 @@
 // through in spite of them.
 import { expect, it } from "vitest";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	type Author,
@@ -22,7 +22,7 @@ import {
 import { prpResidueOf } from "../../simulation/residues.ts";
 
 const PRIME = 216_091;
-const offer = (exponent: number, res64?: string): WireRecord[] => [prp(exponent, res64), proof(exponent)];
+const offer = (exponent: number, res64?: string): JournalRecord[] => [prp(exponent, res64), proof(exponent)];
 const testsOf = (seconds: number) => (exponent: number) => (exponent < 100_000 ? 1 : seconds);
 
 /** A partner that has the files for these exponents, and says so if it lacks one. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import type { ProofVerdict } from "../../../src/search/shared/events.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
@@ -50,7 +50,7 @@ class Checker extends ScriptedNode {
 	}
 
 	/** The records of a test and its proof. */
-	proof(author: Author, exponent = A, { res64 = prpResidueOf(exponent), power = 5 } = {}): WireRecord[] {
+	proof(author: Author, exponent = A, { res64 = prpResidueOf(exponent), power = 5 } = {}): JournalRecord[] {
 		const hash = keyOf(`${author.key} ${exponent}`);
 		this.#sizes.set(hash, proofBytes(exponent, power));
 		return [prp(exponent, res64), [exponent, "P", power, proofBytes(exponent, power), hash]];
@@ -77,7 +77,7 @@ class Checker extends ScriptedNode {
 		return this.of("drop-proof").map(({ hash }) => hash);
 	}
 
-	get turns(): WireRecord[] {
+	get turns(): JournalRecord[] {
 		return this.published.filter(([, kind]) => kind === "T");
 	}
 
@@ -338,7 +338,7 @@ describe("the turn of a node", () => {
 		},
 	);
 
-	it.for<[string, Options, string, WireRecord[]]>([
+	it.for<[string, Options, string, JournalRecord[]]>([
 		["the prover", SLOW, "ann", []],
 		["a rejected key", SLOW, "eve", [checked(A), LIE]],
 		["any key, if the check is quick", QUICK, "bob", [checked(A)]],

@@ -1,7 +1,7 @@
 // Tests that outages, restarts, long tests and other keys do not keep a proof from being checked.
 import { expect, it } from "vitest";
 import { base64Length } from "../../../src/search/payloads.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { checked, LIE, OPEN, type Peer, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
@@ -10,7 +10,7 @@ const A = OPEN[0]!;
 const HASH = keyOf("proof");
 const SLOW = { secondsPerTest: 32_000 };
 const BYTES = 6 * Math.ceil(A / 8) + 100;
-const proof = (hash = HASH): WireRecord => [A, "P", 5, BYTES, hash];
+const proof = (hash = HASH): JournalRecord => [A, "P", 5, BYTES, hash];
 
 /** A partner that serves the proof up to this byte. */
 function source(node: ScriptedNode, upTo = BYTES): Peer {

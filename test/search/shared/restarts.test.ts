@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 import { proofIn } from "../../../src/search/payloads.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { checked, factor, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "../core/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
@@ -13,7 +13,7 @@ const HUNT = 160_000_000;
 const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };
 const [A] = OPEN as [number];
 
-const withProof = (exponent: number, power: number): WireRecord[] => [prp(exponent), proof(exponent, power)];
+const withProof = (exponent: number, power: number): JournalRecord[] => [prp(exponent), proof(exponent, power)];
 
 function work(node: ScriptedNode) {
 	return { tests: node.tests, proofChecks: node.of("check-proof").map(({ exponent }) => exponent) };
@@ -152,7 +152,7 @@ it.for([false, true])("a newcomer's result is left alone for a while (it has pub
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_800, searches: false });
 	node.partner().serveProofs([A], 7);
 	const ann = node.author("ann");
-	const factors: WireRecord[] = [];
+	const factors: JournalRecord[] = [];
 	for (let exponent = 400_003; factors.length < (hasFactors ? 1_100 : 0); exponent += 4) {
 		if (isPrime(exponent) && isPrime(2 * exponent + 1)) factors.push([exponent, "F", `${2 * exponent + 1}`]);
 	}
@@ -164,7 +164,7 @@ it.for([false, true])("a newcomer's result is left alone for a while (it has pub
 });
 
 /** Restarts the node, which fetches this record during the loading or after it. */
-function fetchAtStart(node: ScriptedNode, name: string, record: WireRecord, isEarly: boolean): void {
+function fetchAtStart(node: ScriptedNode, name: string, record: JournalRecord, isEarly: boolean): void {
 	node.restart({ loadsLate: true });
 	if (!isEarly) node.load();
 	const author = node.author(name);

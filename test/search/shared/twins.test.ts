@@ -3,7 +3,7 @@
 // after each. Both must run the same tests, check the same proofs and draw the same conclusions.
 // Other keys reserve nothing here, because a restart may extend the timeouts of their reservations.
 import { expect, it } from "vitest";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
 import { DAY, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { checked, ll, OPEN, proof, prp, times, WRONG } from "../core/scripted-peers.ts";
@@ -16,7 +16,7 @@ const TRUSTED = ["ann", "bob"];
 const NAMES = [...TRUSTED, "cat", "dan"];
 const POWER = 8;
 
-const RECORDS: Record<string, (exponent: number) => WireRecord[]> = {
+const RECORDS: Record<string, (exponent: number) => JournalRecord[]> = {
 	residue: (exponent) => [ll(exponent)],
 	proof: (exponent) => [prp(exponent), proof(exponent, POWER)],
 	"checked proof": (exponent) => [checked(exponent)],

@@ -1,13 +1,13 @@
 // Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
 import { describe, expect, it } from "vitest";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { LIE, ll, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const PRIME = 216_091;
-const says = (...names: string[]): WireRecord => [PRIME, "C", ...names.map(keyOf)];
-const statements = (node: ScriptedNode): WireRecord[] => node.published.filter(([, kind]) => kind === "C");
+const says = (...names: string[]): JournalRecord => [PRIME, "C", ...names.map(keyOf)];
+const statements = (node: ScriptedNode): JournalRecord[] => node.published.filter(([, kind]) => kind === "C");
 
 /**
  * A node that has had a partner for this long. It looks the prime up, so that it has no test to

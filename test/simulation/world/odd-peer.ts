@@ -8,7 +8,7 @@ import { dividesMersenne } from "../../../src/search/exponents.ts";
 import { MAX_HEADS_PER_MESSAGE } from "../../../src/search/limits.ts";
 import { type Head, headOf, leaseText } from "../../../src/search/payloads.ts";
 import { SHARED_VERSION } from "../../../src/protocol/messages/shared.ts";
-import type { WireRecord } from "../../../src/search/record.ts";
+import type { JournalRecord } from "../../../src/search/record.ts";
 import type { LinkOpened } from "../../../src/protocol/events.ts";
 import { parseMessage, type Received } from "../../../src/protocol/messages/parse.ts";
 import type { SeededRandom } from "../../../src/simulation/random.ts";
@@ -139,11 +139,11 @@ export class OddPeer implements Host {
 		// The visit is over.
 	}
 
-	#drawRecords(random: SeededRandom): WireRecord[] {
+	#drawRecords(random: SeededRandom): JournalRecord[] {
 		const { exponents, primes } = this.#visit;
 		const pool = random.pick([EDGE_EXPONENTS, exponents, primes, [...EDGE_EXPONENTS, ...exponents, ...primes]]);
 		const kinds = Object.values(RECORDS).filter(() => random.happens(0.3));
-		const draw = (): WireRecord =>
+		const draw = (): JournalRecord =>
 			random.pick(kinds.length > 0 ? kinds : [RECORDS.falseResidue])(Math.max(3, random.pick(pool)), random);
 		return Array.from({ length: random.pick([1, 2, 8, 30]) }, draw);
 	}
@@ -153,7 +153,7 @@ export class OddPeer implements Host {
 	 * results of the victim.
 	 */
 	#addChain(length: number): void {
-		const three = (index: number): WireRecord[] =>
+		const three = (index: number): JournalRecord[] =>
 			[0, 2, 4].map((step) => [1_000_000 + 6 * index + step, "L", "0123456789ABCDEF", 1]);
 		this.#addJournal([...this.#victimsResidues.slice(0, 4), ...three(0)]);
 		for (let index = 0; index < length; index++) this.#addJournal([...three(index), ...three(index + 1)]);
@@ -181,7 +181,7 @@ export class OddPeer implements Host {
 			(each) => each > 2 && !residues.some(([exponent]) => exponent === each),
 		);
 		const lies = untested.slice(0, 40).map((exponent) => [exponent, falseResidue(exponent, random)] as const);
-		const roles: WireRecord[][] = [
+		const roles: JournalRecord[][] = [
 			lies.map(([exponent, res64]) => [exponent, "R", res64, 1]),
 			lies.map(([exponent, res64]) => [exponent, "V", res64]),
 			lies.map(([exponent]) => [exponent, "A", 999_000]),
@@ -192,11 +192,11 @@ export class OddPeer implements Host {
 		}
 	}
 
-	get #victimsResidues(): WireRecord[] {
+	get #victimsResidues(): JournalRecord[] {
 		return this.#visit.published.flatMap(({ records }) => records).filter(([, kind]) => kind === "L" || kind === "R");
 	}
 
-	#addJournal(records: readonly WireRecord[], time = 1): void {
+	#addJournal(records: readonly JournalRecord[], time = 1): void {
 		const key = keyOf(`odd ${this.port} ${this.batches.size}`);
 		const unsigned = { key, seq: 1, prev: "", time, records };
 		this.batches.set(key, { ...unsigned, sig: signature(key, batchText(unsigned)) });
@@ -219,15 +219,15 @@ const RECORDS = {
 	missingProof: (exponent) => [exponent, "P", 5, 6 * Math.ceil(exponent / 8) + 60, hashOf("no such file")],
 	finder: (exponent) => [exponent, "C", keyOf("nobody")],
 	unknownKind: (exponent) => [exponent, "Z", 2 ** 53 - 1, ""],
-} satisfies Readonly<Record<string, (exponent: number, random: SeededRandom) => WireRecord>>;
+} satisfies Readonly<Record<string, (exponent: number, random: SeededRandom) => JournalRecord>>;
 
-const listsBeyond32Bits = new Map<number, WireRecord>();
+const listsBeyond32Bits = new Map<number, JournalRecord>();
 
 /**
  * A list with a true factor for an exponent that equals the given one in its lowest 32 bits, if
  * that is odd.
  */
-function listBeyond32Bits(exponent: number): WireRecord {
+function listBeyond32Bits(exponent: number): JournalRecord {
 	for (let large = (exponent | 1) + 2 ** 32; !listsBeyond32Bits.has(exponent); large += 2 ** 32) {
 		const k = [1, 3, 4, 5, 7, 8].find((each) => dividesMersenne(large, String(2n * BigInt(each) * BigInt(large) + 1n)));
 		if (k !== undefined) listsBeyond32Bits.set(exponent, [11, "K", large, `0 1 ${(large - 11) / 2} ${k}`]);
