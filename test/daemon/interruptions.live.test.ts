@@ -72,7 +72,7 @@ it(
 					config: { kind: "prp", search: "shared", "prove-above": 60 },
 					searchEngine: { ...engine, estimateSeconds: () => seconds },
 					checkEngine: engine,
-					proofs: new ProofFiles({ folder: join(dataDir, "proofs"), maxBytes: 1e9, engine, feed, onFailure }),
+					proofs: new ProofFiles({ folder: join(dataDir, "proofs"), maxBytes: 1e9, engine, feed: () => {}, onFailure }),
 					isCompositeHere: () => false,
 					triedElsewhere: () => undefined,
 					onResidue: () => {},

@@ -1,7 +1,7 @@
 // The folders of nodes, a cluster's note and the messages for lost peers, as release 1.5.0 wrote them.
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { findDashboards } from "../../src/cli/cluster-note.ts";
+import { findClusters } from "../../src/cli/cluster-note.ts";
 import { parseMessage } from "../../src/protocol/messages/parse.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { freePorts } from "../helpers/ports.ts";
@@ -45,7 +45,9 @@ it.for([
 it("a cluster's note leads to its dashboard", () => {
 	const folder = new OldFolder(bed, "e13a9227-cluster");
 	folder.write("cluster-25211.json", folder.read("cluster-25211.json").replace("8053", String(process.ppid)));
-	expect(findDashboards({ "data-dir": folder.path })).toEqual(["http://127.0.0.1:25210"]);
+	expect(findClusters({ "data-dir": folder.path }).map(({ dashboard }) => dashboard)).toEqual([
+		"http://127.0.0.1:25210",
+	]);
 });
 
 it.for(["try.jsonl", "redundant.jsonl"])("%s is parsed with all its fields", (file) => {
