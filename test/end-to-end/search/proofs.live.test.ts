@@ -71,10 +71,15 @@ test("a proof that another node has checked counts as a second test, and both no
 		expect(new Set(ofExponent.map(({ key }) => key)).size, String(exponent)).toBe(2);
 		expect(new Set(ofExponent.map(({ res64 }) => res64)).size, String(exponent)).toBe(1);
 	}
-	expect(proved.filter(({ verified }) => verified === true).length).toBeGreaterThan(exponents.size / 2);
+	const checked = proved.filter(({ verified }) => verified === true);
+	expect(checked.length).toBeGreaterThan(exponents.size / 2);
+	const tested = results.filter(({ worktype, verified }) => worktype === "PRP-3" && verified !== true);
+	const testedTwice = tested.length - exponents.size;
 	for (const node of [port, port + 1]) {
 		const files = readdirSync(join(folder, `node-${node}`, "proofs"));
-		expect(files.filter((name) => !/\.(proof|own|verified|sent)$/.test(name))).toEqual([]);
+		// A downloaded proof stays unverified if the node has meanwhile finished the same exponent itself.
+		expect(files.filter((name) => /\.(part|waiting)$/.test(name)).length).toBeLessThanOrEqual(testedTwice);
+		expect(files.filter((name) => !/\.(proof|own|verified|sent|part|waiting|checking)$/.test(name))).toEqual([]);
 		expect(files.filter((name) => name.endsWith(".proof")).length).toBeGreaterThan(exponents.size / 2);
 	}
 });
