@@ -35,6 +35,8 @@ import { progressLine } from "./progress.ts";
 import { type TaskOptions, withEngine } from "./with-engine.ts";
 import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 
+const DATA_DIR_OPTION = { ...SHARED_OPTIONS["data-dir"], help: "folder for save files" };
+
 const JSON_OPTION = switchOption("print only the result, as one JSON line, without progress");
 
 /**
@@ -87,7 +89,7 @@ const TEST_OPTIONS = {
 		proof: { help: "file or folder for the proof; default: the proof folder in the data folder", read: path },
 	}),
 	threads: SHARED_OPTIONS.threads,
-	"data-dir": SHARED_OPTIONS["data-dir"],
+	"data-dir": DATA_DIR_OPTION,
 };
 
 export const testCommand = defineCommand(TEST_OPTIONS, {
@@ -189,7 +191,7 @@ const FACTOR_OPTIONS = {
 		threads: { ...SHARED_OPTIONS.threads, help: "threads to use for P-1" },
 		nice: SHARED_OPTIONS.nice,
 	}),
-	"data-dir": SHARED_OPTIONS["data-dir"],
+	"data-dir": DATA_DIR_OPTION,
 };
 
 export const factorCommand = defineCommand(FACTOR_OPTIONS, {
@@ -272,7 +274,7 @@ const CERTIFY_OPTIONS = {
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
 		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
 	}),
-	"data-dir": SHARED_OPTIONS["data-dir"],
+	"data-dir": DATA_DIR_OPTION,
 };
 
 export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
@@ -308,7 +310,7 @@ const VERIFY_OPTIONS = {
 		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
 		nice: SHARED_OPTIONS.nice,
 	}),
-	"data-dir": SHARED_OPTIONS["data-dir"],
+	"data-dir": DATA_DIR_OPTION,
 };
 
 export const verifyCommand = defineCommand(VERIFY_OPTIONS, {

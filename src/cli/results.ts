@@ -30,7 +30,10 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 		...SHARED_OPTIONS["data-dir"],
 		help: "the node's data folder, or the subfolder that contains ledger.sqlite",
 	},
-	node: { ...LOCAL_NODE_OPTIONS.node, help: "select a node in that folder by port, --id or job number" },
+	node: {
+		...LOCAL_NODE_OPTIONS.node,
+		help: "select a node in that folder by port, --id or job number; default: 5001, or all if that is missing or there are jobs",
+	},
 	port: { ...NODE_OPTIONS.port, help: "select the node by its port" },
 	id: { ...NODE_OPTIONS.id, help: "select the node by its id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },

@@ -22,11 +22,11 @@ export interface TableOptions {
 	readonly join?: number | string | null | undefined;
 	/** with `join`: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones */
 	readonly dhtBootstrap?: List<number | string> | null | undefined;
-	/** with `join`: save bandwidth by using few connections; default: false */
+	/** with `join`: save bandwidth by using few connections and collecting no proofs for others; default: false */
 	readonly quiet?: Flag | undefined;
-	/** with `join`: relay messages between nodes that cannot reach each other directly */
+	/** with `join`: relay messages between nodes that cannot reach each other directly; default: only in the public network, without `quiet` */
 	readonly relay?: Flag | null | undefined;
-	/** how many peers to connect to; other peers can connect as well; default: 8 */
+	/** how many peers to connect to over TCP; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
 	/** name to publish with the results; without it, the node is shown as a name such as Euler, or with `join` or `lan` as its host name */
 	readonly name?: number | string | null | undefined;
@@ -66,7 +66,7 @@ export interface TableOptions {
 	readonly pauseOnBattery?: Flag | undefined;
 	/** pause while one of these programs is running, as in "blender,game.exe" */
 	readonly pauseWhile?: List<number | string> | undefined;
-	/** compute processes; all: one per core; 0: the node does not search; default: 1 */
+	/** compute processes; all: one per logical core; 0: the node does not search; default: 1 */
 	readonly workers?: number | string | undefined;
 	/** threads per test; default: 1 */
 	readonly threads?: number | string | undefined;

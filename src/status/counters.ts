@@ -25,7 +25,7 @@ export const COUNTERS = {
 	],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result from another node."],
-	tests_done: ["tests_total", "Tests completed."],
+	tests_done: ["tests_total", "Tests completed, including those that ended with a factor."],
 	squarings: ["squarings_total", "Squarings computed."],
 	compute_seconds: ["compute_cpu_seconds_total", "CPU time used by the compute processes."],
 	messages_received: ["messages_received_total", "Messages received, by type.", "type"],

@@ -12,7 +12,7 @@ export const WORK_OPTIONS = {
 		dir: { help: "folder containing worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
 		cores: CORES_OPTION,
 		workers: {
-			help: "number of concurrent assignments; all: one per core",
+			help: "number of concurrent assignments; all: one per logical core",
 			fallback: "1",
 			read: workerCount(1),
 		},

@@ -10,16 +10,16 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"folder-lost":
 		"another host [took over the folder](files.md#the-lock) while this node was suspended, or the folder or its database was deleted or remained unavailable. The node stops without writing, and exits with code 1",
 	"search-abandoned":
-		"after the third wrong result, the node runs no tests until it is restarted; with `--exit-when-done` it exits with code 1",
+		"after three wrong results within 30 days (longer for long tests), the node runs no tests until it is restarted; with `--exit-when-done` it exits with code 1",
 	"own-journal-forked":
-		"the data folder was copied, or [restored](../running/backups.md#backups) while the peers were offline. The node continues with a new key",
+		"the data folder was copied, or [restored](../running/backups.md#restoring) while the peers were offline. The node continues with a new key",
 	"respond-failed":
-		"a `--respond` function threw an error, timed out or returned something that is not an action, or a new version of its file cannot be loaded (the previous one then stays in use). `at` gives the file and line",
+		"a `--respond` function threw an error, timed out or returned an invalid action, or a new version of its file cannot be loaded (the previous one then stays in use). `at` gives the file, and the line if it is known",
 	"respond-overruled":
 		"the node [refused or changed](respond.md#what-a-node-overrules) something that a `--respond` function asked for; logged once for each kind and each version of the file",
 	"first-fault":
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
-	banned: "a host violated the protocol too often and is refused for an hour",
+	banned: "the host violated the protocol too often",
 	"own-id-met": "the node connected to itself, or to another node with the same id; `hint` says which",
 	"duplicate-id": "two nodes with the id `peer` connect to the same third node, which accepts only the first",
 	"peers-remembered":
@@ -39,7 +39,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"proxy-misconfigured":
 		"a browser was refused at the visitor page, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
 	"wrong-password":
-		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all",
+		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all after a burst of 20",
 	"table-missed": "only with `--join`",
 	"folder-away":
 		"the data folder was deleted or its disk is unavailable. The node suspends writes, and resumes if the folder comes back in time",
@@ -72,9 +72,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
 	"processor-behind": "factoring or proof verification cannot keep up with a `program`; logged at most once a day",
 	"log-withheld":
-		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many [`gossip`](../running/monitoring.md#follow-a-prime) lines; `lines` says how many were suppressed",
-	"log-lost":
-		"the disk was full, or nobody read the log and 8 MiB of it were waiting; the field `lines` says how many lines are missing before this one",
+		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many [`gossip`](../running/monitoring.md#follow-a-prime) lines",
+	"log-lost": "the node buffers up to 8 MiB of output before it drops lines",
 	"routines-chosen":
 		"the `--respond` file defines routines. `send_pings_to_everyone` and `evict_stale_peers` say whether the routine in use comes from the `file` or the `node`, and `reason` explains why a routine in the file is not used",
 	"respond-reloaded": "the `--respond` file, or one that it imports, was saved, and the node now uses its new version",
@@ -82,10 +81,10 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` sent it with this `ttl` (null: it is the node's own), and it was forwarded to the peers in `sent_to`",
 	summary:
 		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
-	searching: "once a minute; `percent` refers to the `stage`, and `seconds_to_go` to the whole test",
+	searching:
+		"once a minute while a search is running; `percent` refers to the `stage`, and `seconds_to_go` to the whole test",
 	"test-progress": "every ten minutes, for each long test that `searching` does not show",
-	"proof-planned":
-		"the `power` of a test's proof and its `disk_mb`. The power is lower than `wanted` if disk space is short",
+	"proof-planned": "a `power` of 0 means no proof",
 	"peer-missed":
 		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
 	"prime-found":
@@ -93,7 +92,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"prime-confirmed":
 		"this node confirmed another node's prime by testing it; `finder` is null if it does not know who found it",
 	"finder-settled": "several nodes claim the same discovery; `originator` is credited from now on",
-	"key-known": "a key is now trusted because enough of its results were confirmed",
+	"key-known": "enough of its results were confirmed",
 	"checking-proof": "once a minute",
 	"test-given-up":
 		"another node has taken over the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",

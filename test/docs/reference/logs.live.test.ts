@@ -25,13 +25,15 @@ it("the reference has every log line, with its fields", async () => {
 		const pattern = new RegExp(`^events\\.${event}(?:<\\w+>)?\\.(\\w+)$`);
 		const fields = new Set(paths.flatMap((path) => pattern.exec(path)?.[1] ?? []));
 		const template = typeof sentence === "string" ? sentence : sentence((field) => `{${field}}`).replace("NaN", "…");
-		const meaning = [`*${template.replaceAll(/[[\]]/g, "")}*`, LOG_NOTES[event]].filter(Boolean).join("<br>");
+		const meaning = [`*${template.replaceAll(/[[\]]/g, "").replaceAll("*", "\\*")}*`, LOG_NOTES[event]]
+			.filter(Boolean)
+			.join("<br>");
 		return [code(text), code(event), [...fields].map(code).join(", "), meaning];
 	};
 	await expectPage("logs", [
 		"# Log lines",
-		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead. [The library](library.md) emits the same fields under the event name.",
-		"A bug terminates the process with a `crashed` line at level `fatal`. Its `err` field contains the stack trace.",
+		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields under the event name.",
+		"A bug terminates the process with a `crashed` line at level `fatal`. Its `err.stack` field contains the stack trace.",
 		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
 			`## ${level}: ${meaning}`,
 			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
