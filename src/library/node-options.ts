@@ -22,9 +22,9 @@ export interface TableOptions {
 	readonly join?: number | string | null | undefined;
 	/** with `join`: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones */
 	readonly dhtBootstrap?: List<number | string> | null | undefined;
-	/** with `join`: save bandwidth by using few connections and collecting no proofs for others; default: false */
+	/** with `join`: use few connections and relay no proofs, to save data; default: false */
 	readonly quiet?: Flag | undefined;
-	/** with `join`: relay messages between nodes that cannot reach each other directly; default: only in the public network, without `quiet` */
+	/** with `join`: relay for nodes that cannot reach each other; default: on in the public network, unless `quiet` is set */
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to over TCP; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
