@@ -108,8 +108,9 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 			</div>
 		);
 	};
+	const hasLongPorts = network.nodes.some(({ id }) => String(id).length === 5);
 	return (
-		<div class="log">
+		<div class={classes("log", hasLongPorts && "long-ports")}>
 			<div class="log-head" aria-hidden="true">
 				{Object.entries(COLUMNS).map(([name, meaning]) => (
 					<span title={meaning}>{name}</span>
