@@ -56,3 +56,5 @@ export const NAME_OF_THIS_NODE = "the name leads only to this node";
  * links share 32 kbit/s.
  */
 export const SLOW_LINE_TIMEOUT_MS = 180_000;
+
+export const HTTP_REQUEST_LINE = /^[A-Z]+ \S+ HTTP\/\d/;

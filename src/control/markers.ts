@@ -1,12 +1,11 @@
 // Marker files: empty files in the data folder that make a user's `pause` or `leave` survive a restart.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { syncFolderSync } from "../platform/fsync.ts";
 import { isOutOfReach } from "../platform/write-fence.ts";
 import { makeFolder } from "../storage/data-folder.ts";
-import { StorageError } from "../storage/types.ts";
+import { describeFileError } from "./channel.ts";
 
 export type Marker = "paused" | "leaving";
 
@@ -25,8 +24,6 @@ export function setMarker(folder: string, marker: Marker, isSet: boolean): strin
 		syncFolderSync(folder);
 		return undefined;
 	} catch (error) {
-		if (error instanceof StorageError) return error.message;
-		if (isSystemError(error)) return explainFileError(error);
-		throw error;
+		return describeFileError(error);
 	}
 }

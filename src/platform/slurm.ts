@@ -15,9 +15,9 @@ export function isRequeuedJob(): boolean {
 }
 
 /** Returns the job's resources, or undefined outside a job and on an interactive job's login host. */
-export function slurmJob(environment: NodeJS.ProcessEnv = process.env): SlurmJob | undefined {
+export function slurmJob(): SlurmJob | undefined {
 	const count = (name: string): number | undefined => {
-		const value = Number(environment[`SLURM_${name}`]);
+		const value = Number(process.env[`SLURM_${name}`]);
 		return value >= 1 ? value : undefined;
 	};
 	const coresOnHost = count("CPUS_ON_NODE");

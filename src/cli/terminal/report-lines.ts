@@ -3,12 +3,10 @@
 import { sanitize } from "../../common/printable-name.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, withCheckNote } from "../../teaching/exercise/rules.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";
-import { labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
+import { LABEL_COLUMNS, labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";
 import { wrap } from "./text-width.ts";
 import type { Paint } from "./style.ts";
-
-const LABEL_COLUMNS = 11;
 
 /** The verdict, and a line for each rule that applies. */
 export function ruleLines(report: Report, paint: Paint): string[] {

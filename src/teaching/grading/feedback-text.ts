@@ -16,7 +16,7 @@ export const TICKS: Readonly<Record<Status, string>> = {
 /** Marks a rule as still open, without presenting it as a failure. */
 export const OPEN_MARK = "\u25CB";
 
-const LABEL_COLUMNS = 11;
+export const LABEL_COLUMNS = 11;
 
 export function feedbackText(row: Row): string {
 	const { student } = row;

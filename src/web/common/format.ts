@@ -98,7 +98,8 @@ export function truncate(name: string, maxLength: number): string {
 	return name.length > maxLength ? `${name.slice(0, maxLength - 1)}\u2026` : name;
 }
 
-const COLOUR_COUNT = 12;
+/** The number of node colours that the style sheet defines. */
+export const COLOUR_COUNT = 12;
 
 /**
  * The colour of the node with this index in charts and tables. Nodes that do not report to the page have the index -1

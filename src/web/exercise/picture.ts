@@ -1,5 +1,6 @@
 // Draws a Trace (the recording of a simulated network) on a canvas at one moment of virtual time: the exercise's nodes
 // as a ring with their names and links, and the many nodes of the challenge as a grid.
+import { COLOUR_COUNT } from "../common/format.ts";
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
 import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "../../teaching/exercise/trace.ts";
 
@@ -8,8 +9,6 @@ const EVICTION_FADE_MS = 2_500;
 const FULL_CIRCLE = 2 * Math.PI;
 /** Pixels around the ring of nodes, for their names. */
 const MARGIN = { x: 82, y: 38 } as const;
-/** The number of node colours that the style sheet defines. */
-const COLOUR_COUNT = 12;
 
 export interface Layout {
 	/** The centre of each node, in pixels. */
