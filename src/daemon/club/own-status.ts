@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { NodeConfig } from "../../options/options.ts";
+import { unixSeconds } from "../../peer/system-clock.ts";
 import type { RecentEvents } from "../logging/recent-events.ts";
 import type { MemberStatus } from "../../search/member-status.ts";
 import type { Core } from "../../search/core/core.ts";
@@ -19,6 +20,8 @@ const CHECK_INTERVAL_MS = 500;
  * each published status is stored forever.
  */
 const PAUSE_RATE: Rate = { burst: 8, perSecond: 1 / 1_800 };
+/** A node without workers repeats its status this often, because nothing else of it reaches indirect members. */
+const RELAY_REPEAT_SECONDS = 7 * 86_400;
 
 export interface OwnStatusDependencies {
 	readonly now: () => number;
@@ -35,6 +38,8 @@ export class OwnStatus {
 	readonly #pauses: TokenBucket;
 	/** The last status that this run has passed to the journal. */
 	#published: MemberStatus | undefined;
+	/** When this run last published a status, in Unix seconds. */
+	#publishedAt = 0;
 	#timer: NodeJS.Timeout | undefined;
 
 	constructor(config: NodeConfig, dependencies: OwnStatusDependencies) {
@@ -63,9 +68,13 @@ export class OwnStatus {
 	#publishIfChanged(key: string): void {
 		const { now, database, feed } = this.#dependencies;
 		const status = this.current;
-		if (isDeepStrictEqual(status, this.#published ?? database.summaries.get(key)?.status)) return;
+		const stored = database.summaries.get(key);
+		const quietSeconds = unixSeconds(now()) - Math.max(this.#publishedAt, stored?.time ?? 0);
+		const isRepeatDue = status.role === "relay" && quietSeconds >= RELAY_REPEAT_SECONDS;
+		if (!isRepeatDue && isDeepStrictEqual(status, this.#published ?? stored?.status)) return;
 		if (status.activity === "paused" && !this.#pauses.take(now())) return;
 		this.#published = status;
+		this.#publishedAt = unixSeconds(now());
 		feed({ type: "status-changed", status });
 	}
 
