@@ -1,0 +1,121 @@
+// What release 1.8.0 wrote: a home folder that two machines share, a club above 280 million, and its messages about
+// such exponents. lab1 owns gimps-data/node-22200. lab2 has a host folder, was renamed to lab9, and was killed. The
+// tests give this machine either role by replacing a host name or a boot id.
+import { rmSync, statSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { thisMachine } from "../../src/platform/machine.ts";
+import type { DaemonProcess } from "../helpers/daemon-process.ts";
+import type { PlainPeer, Wire } from "../helpers/plain-peer.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { test } from "../helpers/test-with-bed.ts";
+import { until } from "../helpers/until.ts";
+import { OldFolder, parseResults } from "./old-folder.ts";
+
+const LAB1_KEY = "MA5sNR4e4vg0xzLkukyBdMrnYgwX5JBjMHzjz7kGTAo";
+const LAB2_KEY = "bNLI0b0FvQJZ9X3Nr7cXsigZcMVc0VJCCTbwj4ZaWe0";
+const SOPHIE_KEY = "E-dVfSfWutMzkA1yH8qEYDs_QvFwMSTAHzdf36ylfgM";
+const LAB2 = "gimps-data/host-lab2";
+const LEASE = `${LAB2}/node-22200/lock.lease`;
+const LAB_NODE = "--lan --id 22200 --workers 0";
+const RANGE = "--from 332192897 --to 332193119";
+const { boot, uts } = thisMachine(import.meta.dirname);
+/** A renamed machine is recognized only on Linux, and outside containers. */
+const IS_RECOGNIZED = uts === "uts:[4026531838]";
+
+async function startNode(old: OldFolder, line: string): Promise<DaemonProcess> {
+	const node = old.start(`${line} --host 127.0.0.1 --http 0 --port ${await freePorts()}`);
+	await node.logged("node started");
+	return node;
+}
+
+function replaceFields(old: OldFolder, file: string, fields: object): void {
+	old.write(file, JSON.stringify({ ...JSON.parse(old.read(file)), ...fields }));
+}
+
+async function factorCount(node: DaemonProcess): Promise<number | undefined> {
+	return (await node.state()).search.settled?.factored;
+}
+
+function firstOfType(peer: PlainPeer, type: string): Promise<Wire> {
+	return until(`a ${type} arrives`, () => peer.received.find(({ msg_type }) => msg_type === type));
+}
+
+test("a renamed machine keeps its key after a reboot, and imports the lists only once", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac");
+	rmSync(join(old.path, LEASE));
+	replaceFields(old, `${LAB2}/machine.json`, { host: hostname() });
+	const node = await startNode(old, LAB_NODE);
+	await expect.poll(() => node.state()).toMatchObject({ key: LAB2_KEY, search: { listed: { factors: 2 } } });
+	await node.end("SIGTERM");
+	using lists = new DatabaseSync(join(old.path, LAB2, "known.sqlite"));
+	expect(lists.prepare("SELECT * FROM readings").all()).toHaveLength(1);
+});
+
+test("the owner is recognized by its boot id", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac");
+	replaceFields(old, "gimps-data/node-22200/machine.json", { boot });
+	const node = await startNode(old, LAB_NODE);
+	expect((await node.state()).key === LAB1_KEY).toBe(IS_RECOGNIZED);
+});
+
+test("a renamed machine does not wait for the lease of its killed node", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac");
+	const statOf = (name: string) => statSync(join(old.path, LAB2, "node-22200", name), { bigint: true });
+	const [folder, lock] = [statOf("."), statOf("lock.sqlite")];
+	replaceFields(old, `${LAB2}/machine.json`, { boot });
+	replaceFields(old, LEASE, { boot, device: `${folder.dev}`, folderInode: `${folder.ino}`, lockInode: `${lock.ino}` });
+	const node = await startNode(old, LAB_NODE);
+	expect((await node.state()).key === LAB2_KEY).toBe(IS_RECOGNIZED);
+	expect(node.stdout).not.toContain("folder locked");
+});
+
+test("a member keeps its key and its large results, and returns to its exponent", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac-club");
+	const { stdout } = await old.run("results --port 22200 --all");
+	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
+	const node = await startNode(
+		old,
+		`join gimps-data/invitation.txt --name Sophie --id 22200 --peers ${await freePorts()}`,
+	);
+	const search = { settled: { factored: 3 }, testing: [{ exponent: 332_192_921 }] };
+	await expect.poll(() => node.state()).toMatchObject({ key: SOPHIE_KEY, search });
+});
+
+test("large factors that 1.7.0 has stored under the exponent 3 are found", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac-club");
+	const { stdout } = await old.run(`results --data-dir relay --port 22201 ${RANGE}`);
+	for (const factor of ["1046407663351", "32461893021881", "1993823100239"]) expect(stdout).toContain(factor);
+	const node = await startNode(
+		old,
+		`--data-dir relay --id 22201 ${RANGE} --workers 0 --network-key gimps-data/invitation.key`,
+	);
+	await expect.poll(() => factorCount(node)).toBe(3);
+});
+
+test("an invitation of version 2 has the range, the factors and the club's key", async ({ bed, expect }) => {
+	const old = new OldFolder(bed, "707e71ac-club");
+	const node = await startNode(old, `join club.txt --data-dir new --workers 0 --peers ${await freePorts()}`);
+	const search = { from: 332_192_897, to: 332_193_119, settled: { factored: 2 } };
+	await expect.poll(() => node.state()).toMatchObject({ search });
+	expect(old.read("new/invitation.key")).toBe(old.read("gimps-data/invitation.key"));
+});
+
+test("large results and leases are understood and passed on", async ({ bed, expect }) => {
+	const [have, lease, result] = new OldFolder(bed, "707e71ac-wire").read("large.jsonl").split("\n");
+	const node = await bed.node(`${RANGE} --stale-after 600`.split(" "));
+	await node.logged("node started");
+	const sender = await bed.peer(node, 22_201);
+	sender.write(`${have}\n`);
+	await firstOfType(sender, "WANT");
+	sender.write(`${result}\n${lease}\n`);
+	await expect.poll(() => factorCount(node)).toBe(1);
+	expect((await firstOfType(sender, "HAVE")).data).toHaveProperty("largest");
+
+	// The second peer gets the lease only because its HAVE has `largest`.
+	const second = await bed.peer(node, 22_202);
+	second.send("HAVE", { data: JSON.parse(have!).data });
+	expect((await firstOfType(second, "LEASE")).data).toMatchObject([{ cells: [332_192_896] }]);
+	expect((await node.state()).acquaintances.flatMap(({ faults }) => faults)).toEqual([]);
+});
