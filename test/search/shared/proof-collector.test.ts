@@ -142,3 +142,17 @@ it.for([
 	node.finish(B);
 	expect(node.msUntil(() => node.core.exitObstacle?.type !== "proof-requests", HOUR)).toBe(ms);
 });
+
+it.for([false, true])("after a restart, a leaving node remembers whether its proof was acknowledged (%s)", (isSent) => {
+	const node = new Collector({ from: A, to: A });
+	node.pass(0);
+	node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: proofHash(A) } });
+	node.restart({ afterMs: HOUR, loadsLate: true });
+	const hashes = new Set([proofHash(A)]);
+	node.feed({ type: "proofs-stored", stored: { hashes, delivered: isSent ? hashes : new Set(), room: AMPLE } });
+	node.load();
+	node.partner();
+	node.feed({ type: "leave", isLeaving: true });
+	node.pass(20 * SECOND);
+	expect(node.core.exitObstacle?.type === "proof-requests").toBe(!isSent);
+});

@@ -122,6 +122,21 @@ test("the node's own proof is read in pieces; a missing one is empty", async () 
 	await until("the proof is deleted", async () => (await readdir(folder)).length === 0);
 });
 
+test("receipts survive a restart, by the keys of their senders", async () => {
+	const earlier = open();
+	await addOwnProof(earlier);
+	expect(stored.delivered).toEqual(new Set());
+	for (const key of [undefined, "ann", "bob", "ann"]) earlier.markDelivered(HASH, 5002, key);
+	const files = open();
+	onTestFinished(() => files.close());
+	await files.restore();
+	files.markDelivered(HASH, 5003, "bob");
+	expect(await readFile(join(folder, `${HASH}.sent`), "utf8")).toBe("ann\nbob\n");
+	expect(stored.delivered).toEqual(new Set([HASH]));
+	expect(await files.unexported(["ann"])).toEqual([]);
+	expect(await files.unexported(["eve", 5002])).toEqual([EXPONENT]);
+});
+
 test.each<[object, Partial<ProofVerdict> | Error]>([
 	[{ type: "holds", res64: VERDICT.res64 }, {}],
 	[{ type: "false" }, { refusal: "it does not hold" }],
