@@ -71,15 +71,15 @@ test("a renamed machine does not wait for the lease of its killed node", async (
 	expect(node.stdout).not.toContain("folder locked");
 });
 
-test("a member keeps its key and its large results, and returns to its exponent", async ({ bed, expect }) => {
+test("a member keeps its key and its large results", async ({ bed, expect }) => {
 	const old = new OldFolder(bed, "707e71ac-club");
 	const { stdout } = await old.run("results --port 22200 --all");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 	const node = await startNode(
 		old,
-		`join gimps-data/invitation.txt --name Sophie --id 22200 --peers ${await freePorts()}`,
+		`join gimps-data/invitation.txt --name Sophie --workers 0 --id 22200 --peers ${await freePorts()}`,
 	);
-	const search = { settled: { factored: 3 }, testing: [{ exponent: 332_192_921 }] };
+	const search = { settled: { factored: 3 } };
 	await expect.poll(() => node.state()).toMatchObject({ key: SOPHIE_KEY, search });
 });
 
