@@ -14,7 +14,7 @@
 //   neighbours' neighbours, among which messages would not spread far.
 // - When a new link exceeds the target number, the oldest link to a learned address is dropped.
 // - While all configured peers are connected, links to learned addresses beyond the target are dropped.
-import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
+import { isLoopback, isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
 import type { StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
 import { AddressHistory } from "./address-history.ts";
@@ -508,7 +508,9 @@ export class TcpAddresses {
 		const isFull = cause === "full";
 		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
 		if (!isFull && wasStable) entry.absentSince = now;
-		const hasBroken = entry.state === "linked" && cause === "unknown" && !wasStable;
+		// A link within this machine ends because its user resets or stops a node, which a script may do many times.
+		const isLocal = isLoopback(parseAddress(address)?.host ?? "");
+		const hasBroken = entry.state === "linked" && cause === "unknown" && !wasStable && !isLocal;
 		const weight = now - entry.dialledAt < INSTANT_BREAK_MS ? 2 : 1;
 		entry.unstableLinks = hasBroken ? entry.unstableLinks + weight : 0;
 		// Forget the duplicate id, or a link to the other node with that id would make this address seem connected.

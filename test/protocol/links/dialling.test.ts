@@ -582,6 +582,17 @@ describe("links that keep breaking at once", () => {
 		expect(times(4, () => breakLink(node, 2 * SECOND))).toEqual([0, 0, 0, 8]);
 	});
 
+	it("are redialled promptly within one machine, as when a script resets the peer", () => {
+		const local = "127.0.0.1:5001";
+		const node = plain({ peers: [local] });
+		node.random = () => 0.01;
+		node.clear();
+		for (let reset = 0; reset < 6; reset++) {
+			node.connect({ direction: "dialled", address: local, id: 5001 }).close();
+			expect(secondsToRedial(node)).toBe(0);
+		}
+	});
+
 	it("are counted across a node's addresses, and delay no other node", () => {
 		const list = new TcpAddresses(() => 0);
 		const learned = { "a:1": 1, "b:1": 1, "c:1": 1, "other:2": 2 };
