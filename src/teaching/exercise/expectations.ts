@@ -80,11 +80,28 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 	});
 }
 
-/** Reports an invalid PING or PONG. For a copy of a PRIME, violationsOf() compares every field anyway. */
-export function violationsOfSends({ input, earlier }: Case, { refused }: CallRecord): Violation[] {
+/**
+ * Reports an invalid PING or PONG, and a forbidden send that violationsOf() misses because it has no valid recipient.
+ * For a copy of a PRIME, violationsOf() compares every field anyway.
+ */
+export function violationsOfSends(testCase: Case, { refused }: CallRecord): Violation[] {
+	const { input, earlier } = testCase;
+	const rule = typeof input === "string" ? null : ruleAgainstSending(input, testCase);
+	if (rule !== null) {
+		const unaddressed = refused.filter(({ action }) => action.to.length === 0);
+		return unaddressed.map(({ reason }) => broken(rule, "send nothing", explainError(reason)));
+	}
 	const isAnswer = typeof input !== "string" && input.msg_type === "PING" && earlier.length === 0;
 	if (!isAnswer && input !== "send_pings_to_everyone") return [];
 	return refused.map(({ reason }) => broken(isAnswer ? "pong" : "ping", "send a valid message", explainError(reason)));
+}
+
+/** The rule that forbids any send in response to this message; null if a send is expected. */
+function ruleAgainstSending(message: Message, testCase: Case): RuleId | null {
+	if (message.msg_originator === testCase.id) return "not-back";
+	if (isDuplicate(message, testCase)) return "duplicate";
+	if (message.msg_type === "PONG") return "pong";
+	return message.msg_type === "PRIME" && message.ttl === 0 ? "ttl" : null;
 }
 
 export function effectsOf(actions: CallRecord["actions"]) {

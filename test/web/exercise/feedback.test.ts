@@ -327,3 +327,13 @@ test("a copy with another msg_id breaks the rule in Python, too", async () => {
 	const { text } = await tryRules(change(solutionOf("py"), ['"data": data', '"data": data, "msg_id": 0']), "py");
 	expect(text).toContain("give the copy msg_id 7, not 0");
 });
+
+test.for([
+	["ttl", 'message.msg_type === "PRIME" && message.ttl === 0 && !state.hasSeen(message)'],
+	["duplicate", "state.hasSeen(message)"],
+	["pong", 'message.msg_type === "PONG"'],
+] as const)("a forbidden send breaks the rule %s, even without a valid recipient", async ([rule, condition]) => {
+	const send = `if (${condition}) actions.push({ do: "send", to: message.msg_forwarder, message });`;
+	const { outcome } = await tryRules(change(solutionOf("js"), [JS_HEAR, JS_HEAR + send]), "js");
+	expect((outcome as Result).statuses[rule]).toBe("fails");
+});
