@@ -208,10 +208,27 @@ function applyToRax(asm: Assembler, operator: Exclude<Operator, Condition>, sour
 			return asm.emit(SHIFTS[operator].byRcx, [rax, Register.CL]);
 		case "/":
 		case "%":
-			// cqo extends the dividend into rdx. idiv leaves the quotient in rax and the remainder in rdx.
-			if (isConstant(source)) asm.mov(rcx, source);
-			asm.emit(Code.Cqo);
-			asm.emit(Code.Idiv_rm64, [isConstant(source) ? rcx : source]);
+			asm.mov(rcx, source);
+			divideByRcx(asm);
 			if (operator === "%") asm.mov(rax, rdx);
 	}
+}
+
+/**
+ * Divides rax, leaving the quotient in rax and the remainder in rdx. It uses the 32-bit instruction if both numbers fit,
+ * because the 64-bit one is several times slower on older Intel processors.
+ */
+function divideByRcx(asm: Assembler): void {
+	const [wide, end] = [new Label(), new Label()];
+	asm.mov(rdx, rax);
+	asm.emit(Code.Or_r64_rm64, [rdx, rcx]);
+	asm.emit(Code.Shr_rm64_imm8, [rdx, { value: 32 }]);
+	asm.jumpIf("!=", wide);
+	// Both instructions take the upper half of the dividend from rdx, which is 0 here.
+	asm.emit(Code.Div_rm32, [Register.ECX]);
+	asm.jump(end);
+	asm.bind(wide);
+	asm.emit(Code.Cqo);
+	asm.emit(Code.Idiv_rm64, [rcx]);
+	asm.bind(end);
 }
