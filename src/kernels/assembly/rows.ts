@@ -3,6 +3,7 @@
 //
 // A row can be squared only together with its mirror row, which has the complex conjugate roots of unity. So the rows
 // come in pairs, except for one or two special rows, which are their own mirrors.
+import { EVEN_BITS } from "../../engine/kernel/tables.ts";
 import { I32_BYTES, ROW_TWIDDLES_BYTES, TWIDDLES_BYTES } from "./target.ts";
 
 /** The size of a row's entry in g_laneRoots. */
@@ -49,4 +50,12 @@ export function rowTwiddlesOf(row: i32): usize {
 /** Returns the address of the per-sub-FFT twiddle factors for the sub-FFT with the index `node` in its row. */
 export function nodeRootsOf(node: i32): usize {
 	return g_rowRoots + node * TWIDDLES_BYTES;
+}
+
+/**
+ * With independent lanes, all lanes have the same twiddle factors, so g_rowRoots has room for the whole factors of every
+ * sub-FFT. Returns the address of a row's factors in the stage that has `nodes` sub-FFTs per row.
+ */
+export function wholeTwiddlesOf(row: i32, nodes: i32): usize {
+	return g_rowRoots + (g_rows * ((nodes - 1) & EVEN_BITS) + row * nodes) * TWIDDLES_BYTES;
 }

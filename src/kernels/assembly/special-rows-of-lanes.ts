@@ -12,15 +12,14 @@
 //
 // Here a point is a whole vector, and a "node" is four points. The work is done by
 //
-//   rowProduct(operation, start, end, factorStart, factorEnd, nodePairs, nodeRoots, twiddles, prefetchOffset)
+//   rowProduct(operation, start, end, factorStart, factorEnd, nodePairs, twiddles, 0, 0)
 //
 // It takes one node from each end of a reversed range, and moves towards the middle. For each such pair it does the
-// last stage of the FFT, the squares or the products with the same range of the factor, and the inverse stage. The
-// stage's twiddle factors are products of `nodeRoots` and the row's `twiddles`.
-import { forwardRow, inverseRow } from "./row-fft.ts";
+// last stage of the FFT, the squares or the products with the same range of the factor, and the inverse stage.
+import { forwardRow, inverseRow } from "./row-fft-of-lanes.ts";
 import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
-import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
-import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
+import { rowAddress, specialRow, wholeTwiddlesOf } from "./rows.ts";
+import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, TWIDDLES_BYTES } from "./target.ts";
 
 /**
  * Runs the row pass on the special rows. `operation` says what to multiply by: the number itself, a stored one, or the
@@ -28,16 +27,17 @@ import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./targ
  */
 export function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * COMPLEX_BYTES;
+	const nodes = g_columns >> 2;
 	const earlierStages = g_rowStages - 1;
 	for (let special: i32 = 0; special < g_specialRows; special++) {
 		const row = specialRow(special);
-		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
+		const twiddles = wholeTwiddlesOf(row, nodes);
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
 		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
-		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
+		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), twiddles, 0, 0);
 		inverseRow(data, row, earlierStages, PLAIN_ROW, data);
 	}
 }
@@ -49,18 +49,19 @@ function processOctaves(operation: i32, data: usize, factor: usize, twiddles: us
 	const firstFactor = multiplierRow(0, operation, g_scratch);
 	if (isSquaring(operation)) squareFirstNode(data, 0);
 	else multiplyFirstNode(data, firstFactor);
-	for (let node: i32 = 1; node < g_columns / 4; node *= 2) {
+	for (let node: i32 = 1; node < g_columns >> 2; node *= 2) {
 		const start: usize = node * NODE_BYTES;
 		const end: usize = 2 * start;
 		// rowProduct() pairs sub-FFTs from both ends of the range, so pass half their number. A range with a single sub-FFT
 		// pairs it with itself.
-		const half = max(1, node / 2);
-		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, nodeRootsOf(node), twiddles, 0);
+		const half = max(1, node >> 1);
+		const ofNode: usize = twiddles + node * TWIDDLES_BYTES;
+		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, ofNode, 0, 0);
 	}
 }
 
 function nodesInHalfRow(): i32 {
-	return max(1, g_columns / 8);
+	return max(1, g_columns >> 3);
 }
 
 // Multiply or square the first four points of row 0 (../generator/special-rows.ts). Squaring ignores `factor`.

@@ -85,6 +85,11 @@ export type Twiddles = readonly [Complex, Complex, Complex];
 /** The size of one sub-FFT's three twiddle factors, when they are the same in all lanes. */
 export const TWIDDLES_BYTES = 3 * ROOT_BYTES;
 
+/** Loads `count` complex numbers of a table, each into all lanes of a vector. */
+export function broadcastTwiddles(e: Emitter, table: string, first: number, count: number): Complex[] {
+	return range(count).map((k) => e.broadcastComplex(table, 2 * (first + k)));
+}
+
 /** Loads twiddles that differ from lane to lane. */
 export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
 	return [
