@@ -14,8 +14,9 @@
 //   chunk in memory              0  1  2   3  4   5    6  7   8   9  10  11
 //   input, chunkPositions()      0  4  8   3  7   11   6  10  2   9  1   5
 //   output, chunkOrder()         0  4  8   6  10  2    9  1   5   3  7   11
+import { isWide } from "./kernel.ts";
 
-/** The first-stage radices (T) that all squaring kernels support. */
+/** The first-stage radices (T) that all kernels for a single residue support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 
 /**
@@ -23,6 +24,11 @@ export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
  * registers.
  */
 export const WIDE_POINT_COUNTS = [9, 21] as const;
+
+/** The first-stage radices of the kernels that square several residues at once. The largest need 32 registers. */
+export function lanePointCounts(lanes: number): number[] {
+	return [4, 5, 6, 7, 8, 9, 10, ...(isWide(lanes) ? [12, 14, 18] : [])];
+}
 
 /**
  * Maps each odd radix F of the prime-factor algorithm to the radices of the one or two FFT stages that implement it.

@@ -9,7 +9,7 @@
 //
 // For example, with L = 4, one shape for 6,144 words has T = 3, F = 1, and two radix-4 stages in each direction: 48
 // rows and 16 columns. docs/design/arithmetic.md has a picture.
-import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
+import { lanePointCounts, MAX_ODD_RADIX_OF_LANES, POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide } from "../kernel/kernel.ts";
 
 export interface Shape {
@@ -40,7 +40,7 @@ export interface Shape {
 }
 
 /**
- * The pairs of first-stage radix T and odd radix F for all kernels. Pairs that this file omits measured slower than the
+ * The pairs of first-stage radix T and odd radix F. Pairs that this file omits measured slower than the
  * listed ones, or than the same length without an odd stage.
  */
 const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
@@ -56,7 +56,7 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 ];
 
 /**
- * Further radix pairs for kernels that square a single residue. Carry propagation is fastest with a first stage of
+ * Further radix pairs, mostly for long transforms. Carry propagation is fastest with a first stage of
  * radix 4 or 8, which outweighs the cost of the odd stages in all but short transforms.
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
@@ -109,9 +109,18 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 }
 
 function radixPairsFor(length: number, lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
-	if (independentLanes) return RADIX_PAIRS;
+	if (independentLanes) return laneRadixPairs(lanes);
 	if (isWide(lanes)) return [...WIDE_RADIX_PAIRS, ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
 	return [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, ...(length > MAX_CACHED_LENGTH ? UNCACHED_RADIX_PAIRS : [])];
+}
+
+/** Of two shapes that it rates equally, defaultShape() takes the earlier, so pairs without an odd stage come first. */
+function laneRadixPairs(lanes: number): typeof RADIX_PAIRS {
+	const firstRadices = lanePointCounts(lanes);
+	const withOddStage = [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, [4, 3] as const].filter(
+		([points, oddRadix]) => firstRadices.includes(points) && oddRadix > 1 && oddRadix <= MAX_ODD_RADIX_OF_LANES,
+	);
+	return [...firstRadices.map((points) => [points, 1] as const), ...withOddStage];
 }
 
 type ShapeIdentity = Pick<Shape, "points" | "columnStages" | "groupColumns">;

@@ -1,6 +1,6 @@
 // Generates the building block of the FFT: a discrete Fourier transform (DFT) of a few complex vectors in registers,
-// separately in each lane. Its number of points, T, is 4, 8, odd, or twice an odd number. This file has the code for 4
-// and 8, and odd-dft.ts for the others.
+// separately in each lane. Its number of points, T, is 4, 8, 12, odd, or twice an odd number. This file has the code for
+// 4 and 8, and odd-dft.ts for the others.
 //
 // The outputs are called bins. They come in the order of binOrder(T), such as 0 2 1 3.
 import { binOrder } from "../../engine/kernel/points.ts";

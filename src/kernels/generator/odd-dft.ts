@@ -1,16 +1,21 @@
-// Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, where T is odd or twice an odd
-// number. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
+// Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, for any T that a kernel needs
+// but 8. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
 //
-//   T = 3, 5, 7              from this definition, using the symmetry of the sine and the cosine
-//   T = 9, 25                as two stages with twiddle factors (Cooley and Tukey)
-//   T = 6, 10, 14, 15, 21    as two stages without them (the prime-factor algorithm)
+//   T = 3, 5, 7                     from this definition, using the symmetry of the sine and the cosine
+//   T = 4, 9, 25                    as two stages with twiddle factors (Cooley and Tukey)
+//   T = 6, 10, 12, 14, 15, 18, 21   as two stages without them (the prime-factor algorithm)
 import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, swapParts } from "./complex.ts";
 import { at, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
-/** Emits a DFT whose length is 2, odd, or twice an odd number. The outputs are in their natural order 0, 1, 2 ... */
+/** Emits a DFT whose outputs are in their natural order 0, 1, 2 ... */
 export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
+	if (a.length === 4) {
+		const [[s02, d02], [s13, d13]] = butterflies(e, a) as [Pair, Pair];
+		const [[bin0, bin2], [bin1, bin3]] = [butterfly(e, s02, s13), butterflyTimesI(e, d02, d13)];
+		return [bin0, bin1, bin2, bin3];
+	}
 	if (a.length === 9) return squareDft(3, a, (twist, input) => twistedDft3(e, twist, input));
 	if (a.length === 25) {
 		return squareDft(5, a, (twist, input) => dftOf(e, 5, (k) => timesRoot(e, input(k), k * twist, 25)));
