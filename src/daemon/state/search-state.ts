@@ -156,9 +156,7 @@ function countLeft(
 		const { open, disputed } = core.countStates([frontier, to + 1])[0]!;
 		return { left: Math.max(1, open + disputed), is_left_exact: false };
 	}
-	let left = 1;
-	for (let exponent = frontier + 1; exponent <= to; exponent++) if (!core.isResolved(exponent)) left++;
-	return { left, is_left_exact: true };
+	return { left: 1 + core.countOpen(frontier + 1, to + 1), is_left_exact: true };
 }
 
 /**

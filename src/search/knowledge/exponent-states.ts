@@ -181,6 +181,15 @@ export class ExponentStates {
 		return bounds.slice(1).map((to, index) => this.#column(Math.max(0, Math.ceil(bounds[index]!)), Math.ceil(to)));
 	}
 
+	/** Counts exactly how many exponents of the interval need a test. Only the first call has to try small factors. */
+	countOpen(interval: Block): number {
+		for (let start = chunkStart(interval.start); start < interval.end; start += CHUNK_WIDTH) {
+			this.chunkOf(start).trySmallFactors(interval);
+		}
+		const { open, disputed } = this.#column(interval.start, interval.end);
+		return open + disputed;
+	}
+
 	#column(from: number, to: number): Column {
 		const counts = new Uint32Array(STATE_NAMES.length);
 		let expected = 0;
@@ -190,7 +199,7 @@ export class ExponentStates {
 			const high = Math.min(to, start + CHUNK_WIDTH);
 			if (chunk === undefined) expected += expectedCandidates(low, high);
 			else if (high - low === CHUNK_WIDTH) for (const [state, count] of chunk.counts.entries()) counts[state]! += count;
-			else for (const state of chunk.states.subarray(chunk.index(low), chunk.index(high))) counts[state]!++;
+			else for (let i = chunk.index(low), end = chunk.index(high); i < end; i++) counts[chunk.states[i]!]!++;
 		}
 		return {
 			open: Math.round(counts[OPEN]! + counts[UNCHECKED]! * shareWithoutFactor(to) + expected),
@@ -208,18 +217,15 @@ export class ExponentStates {
 	 */
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
-		if (highest === null) return [];
+		if (highest === null || highest < blockOf(frontier).end) return [];
 		const low = blockOf(frontier).start;
 		const high = blockOf(highest).start;
 		const gaps: Block[] = [];
 		let isInGap = false;
 		for (let start = chunkStart(low); start < high && gaps.length <= limit; start += CHUNK_WIDTH) {
-			for (const block of blocksOf(this.#chunks.get(start), start)) {
-				if (block.end <= low || block.start >= high) continue;
-				if (block.isOpen) {
-					const gapStart = isInGap ? gaps.pop()!.start : Math.max(low, block.start);
-					gaps.push({ start: gapStart, end: Math.min(high, block.end) });
-				}
+			const end = Math.min(high, start + CHUNK_WIDTH);
+			for (const block of blocksOf(this.#chunks.get(start), Math.max(low, start), end)) {
+				if (block.isOpen) gaps.push({ start: isInGap ? gaps.pop()!.start : block.start, end: block.end });
 				isInGap = block.isOpen;
 			}
 		}
@@ -271,11 +277,10 @@ function shareWithoutFactor(exponent: number): number {
 }
 
 /**
- * The blocks of a chunk, except those in which no exponent ever needed a test. A chunk that is missing or finished is
- * returned as a single block.
+ * The blocks in a part of a chunk, except those in which no exponent ever needed a test. If the chunk is missing or
+ * finished, the part is returned as a single block.
  */
-function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly isOpen: boolean })[] {
-	const end = start + CHUNK_WIDTH;
+function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block & { readonly isOpen: boolean })[] {
 	if (chunk === undefined) return [{ start, end, isOpen: true }];
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];

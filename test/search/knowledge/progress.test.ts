@@ -44,6 +44,17 @@ describe("the exponents to test", () => {
 		expect(openIn(knowledge)).toEqual([open, disputed]);
 	});
 
+	it("are counted exactly, also in chunks that the search has not reached", () => {
+		const knowledge = new Knowledge({ from: 8_192 });
+		const interval = { start: OPEN[3]!, end: OPEN.at(-2)! };
+		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 5);
+		give(knowledge, "tested", OPEN[2]!, OPEN[3]!);
+		give(knowledge, "disputed", OPEN[4]!);
+		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 6);
+		for (const key of [1, 2]) knowledge.setTrusted(key, false);
+		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 5);
+	});
+
 	it("start at the lowest one that is open or disputed, or that is so again", () => {
 		const knowledge = new Knowledge({ from: 8_192 });
 		const frontiers = (): unknown => [knowledge.frontier, knowledge.unlistedFrontier];
