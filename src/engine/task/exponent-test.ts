@@ -21,7 +21,7 @@ import {
 	UNRELIABLE,
 } from "../engine.ts";
 import type { FactoringContext } from "../factoring/factor-search.ts";
-import { firstUntriedK } from "../factoring/factoring.ts";
+import { firstUntriedK, MIN_P_MINUS_1_EXPONENT } from "../factoring/factoring.ts";
 import { now } from "../host/machine.ts";
 import { residueFolder, saveBytesBesideProof } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
@@ -118,7 +118,7 @@ export class ExponentTest {
 		const onTried = (k: number): void => this.#estimate?.update("TF", (k - fromK) / (toK - fromK));
 		const trialFactor = await factoring.trialFactor({ exponent, toK }, signal, onTried);
 		if (trialFactor !== undefined) return found(trialFactor);
-		const bounds = await factoring.chooseBounds(exponent, this.#context.squarers.slotsFor(exponent));
+		const bounds = await factoring.chooseBounds(exponent, slotsForPMinusOne(exponent, this.#context));
 		if (bounds.b1 === 0) return undefined;
 		this.#estimate?.update("P-1", 0);
 		const { searchPMinusOne } = await import("../factoring/p-minus-1.ts");
@@ -381,12 +381,19 @@ function withFailedChecks(history: History, count: number): History {
 	return { ...history, errors: history.errors + count, failedChecks: (history.failedChecks ?? 0) + count };
 }
 
+/** Counting the slots lays out several transforms, so it is skipped where P-1 will not run. */
+function slotsForPMinusOne(exponent: number, { squarers }: TestContext): number {
+	return exponent < MIN_P_MINUS_1_EXPONENT ? 0 : squarers.slotsFor(exponent);
+}
+
 /** Creates the estimator of overall progress, or returns undefined if none is needed. */
 function createEstimate(order: TestOrder, kind: TestKind, context: TestContext): ProgressEstimate | undefined {
 	const { exponent, factorFirst = true, triedElsewhere } = order;
-	const { factoring, squarers, onOverall } = context;
+	const { factoring, onOverall } = context;
 	if (onOverall === undefined || exponent < MIN_EXPONENT_FOR_ESTIMATE) return undefined;
-	const before = factorFirst ? factoring.estimateStages(exponent, squarers.slotsFor(exponent), triedElsewhere) : [];
+	const before = factorFirst
+		? factoring.estimateStages(exponent, slotsForPMinusOne(exponent, context), triedElsewhere)
+		: [];
 	const stages = [...before, [kind, factoring.costs.testSeconds(exponent)] as const];
 	const expected = stages.map(([stage, seconds]) => [stage, seconds * context.slowdown()] as const);
 	return new ProgressEstimate(exponent, expected, onOverall);
