@@ -6,7 +6,7 @@
 // multiply to `oddRadix`, and `columnStages` stages of radix 4. Its rows get `rowStages` of radix 4. BigInt is too slow
 // for the real shape, so shapesToCheck() finds ones that run the same code with fewer stages of radix 4, and the caller
 // passes each to agreesWithBigInt().
-import { maxLengthWithWeightTable } from "../kernel/tables.ts";
+import { maxLengthWithSplitterTable, maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { COPRIME_STAGES } from "../kernel/points.ts";
 import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
@@ -155,6 +155,7 @@ function codePathOf(shape: Shape): string {
 		rowStages: Math.min(shape.rowStages, hasTwoOddStages ? 1 : ORDINARY_ROW_STAGES),
 		hasColumnStages: shape.columnStages > 0,
 		hasWeightTable: shape.length <= maxLengthWithWeightTable(shape),
+		hasSplitterTable: shape.length <= maxLengthWithSplitterTable(shape),
 		hasOneGroup: shape.groups === 1,
 	});
 }

@@ -7,7 +7,7 @@
 // for big words, and then each lane's count.
 import { firstSplitter, FLAG_BYTES, FLAGS } from "../kernel/tables.ts";
 import { MAGIC } from "./constants.ts";
-import { vectorIndex } from "./row-order.ts";
+import { firstWordOf, rowPositions, vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
 import type { WordSizes } from "./word-sizes.ts";
 
@@ -51,6 +51,19 @@ export function flagSplitters(flags: Uint8Array, shape: Shape, sizes: WordSizes)
 			const entry = vectorIndex(shape, row, column) * FLAG_BYTES;
 			flags[entry + FLAGS.splitter + 1] = oddSize + overflowsAt(entry + 1) + overflowsAt(entry + 2);
 			flags[entry + FLAGS.splitter] = evenSize + overflowsAt(entry) + overflowsAt(entry + 1);
+		}
+	}
+}
+
+/** With independent lanes: writes the splitter of every word in one lane. */
+export function fillWordSplitters(splitters: Float64Array, shape: Shape, sizes: WordSizes, lane: number): void {
+	const rowLogs = rowPositions(shape).map((position) => sizes.logWeight(firstWordOf(shape, position, lane)));
+	const magicFor = (log: number): number => (log >= shape.length ? MAGIC / 2 : MAGIC);
+	for (let offset = 0; offset < 2 * shape.columns; offset++) {
+		const [log, nextLog, base] = [sizes.logWeight(offset), sizes.logWeight(offset + 1), sizes.base(offset)];
+		for (let row = 0; row < shape.rows; row++) {
+			const vector = 2 * vectorIndex(shape, row, offset >> 1) + (offset & 1);
+			splitters[vector * shape.lanes + lane] = magicFor(rowLogs[row]! + nextLog) - magicFor(rowLogs[row]! + log) / base;
 		}
 	}
 }

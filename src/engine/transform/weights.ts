@@ -33,7 +33,6 @@ import {
 	FLAGGED_VALUES,
 	FLAGS,
 	hasLaneWeights,
-	hasSplitters,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../kernel/tables.ts";
@@ -41,7 +40,7 @@ import { MAGIC } from "./constants.ts";
 import { fillForLaneWeights } from "./lane-weights.ts";
 import { firstWordOf, rowIndex, rowPositions, vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
-import { fillSplitters, flagSplitters } from "./splitters.ts";
+import { fillSplitters, fillWordSplitters, flagSplitters } from "./splitters.ts";
 import type { TableViews } from "./table-views.ts";
 import { WordSizes } from "./word-sizes.ts";
 
@@ -81,10 +80,11 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 			flagOverflows(views, shape, run, offsetLogs, overflowFlagsPerColumn);
 			if (hasWordWeights) setWordWeights(views, shape, run);
 		}
+		if (views.wordSplitters.length > 0) fillWordSplitters(views.wordSplitters, shape, sizes, lane);
 	}
 	fillFlagTable(views, shape, sizesOf(0));
 	encodeFlags(views.flags, shape.lanes);
-	if (hasSplitters(shape) && !hasWordWeights) {
+	if (!shape.independentLanes && !hasWordWeights) {
 		fillSplitters(views.flagTable, shape, sizesOf(0));
 		flagSplitters(views.flags, shape, sizesOf(0));
 	}

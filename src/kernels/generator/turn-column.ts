@@ -16,7 +16,15 @@ import { mulParts } from "./complex.ts";
 import { forward, inverse } from "./dft.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 import { inverseAndForward } from "./fused-dft.ts";
-import { EVEN, factoredWeights, ODD, packedWeights, tabledWeights, type WordsLoader } from "./word-weights.ts";
+import {
+	EVEN,
+	factoredWeights,
+	ODD,
+	packedWeights,
+	tabledSplitters,
+	tabledWeights,
+	type WordsLoader,
+} from "./word-weights.ts";
 
 /**
  * The modes in which a column can be processed. Most columns use "turn". The first column of a range gets its incoming
@@ -47,6 +55,8 @@ export interface Turn {
 	 * (word-weights.ts).
 	 */
 	readonly hasWeightTable: boolean;
+	/** Whether each word's splitter (carry.ts) is in a table. */
+	readonly hasSplitterTable?: boolean;
 }
 
 /** The vectors that the generated loop keeps across iterations, as it moves from column to column. */
@@ -96,6 +106,7 @@ export function hasPackedWeights(e: Emitter, { mode, hasWeightTable }: Turn): bo
 
 function wordsLoader(e: Emitter, turn: Turn, constants: CarryConstants): WordsLoader {
 	if (turn.hasWeightTable) return tabledWeights(e, constants);
+	if (turn.hasSplitterTable === true) return tabledSplitters(e);
 	return hasPackedWeights(e, turn) ? packedWeights(e, turn.bands) : factoredWeights(e);
 }
 

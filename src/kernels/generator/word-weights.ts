@@ -13,9 +13,9 @@
 // A "flag" is a byte that tells which lanes of a vector overflow, or which are big. engine/kernel/tables.ts has the
 // layouts of all tables. Most look-ups are functions, so that each is emitted where it is needed.
 //
-// The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights` and `flags` at the entries
-// for its current row and column. It works on one row in each band (range of rows) at a time, so all but
-// `columnWeights` point to one entry for each band.
+// The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights`, `wordSplitters` and
+// `flags` at the entries for its current row and column. It works on one row in each band (range of rows) at a time, so
+// all but `columnWeights` point to one entry for each band.
 import {
 	COLUMN_WEIGHTS,
 	firstSplitter,
@@ -24,7 +24,6 @@ import {
 	FLAGGED_VALUES,
 	type FlaggedValue,
 	FLAGS,
-	hasSplitters,
 	packedBands,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
@@ -84,9 +83,18 @@ export function factoredWeights(e: Emitter): WordsLoader {
 			inverseBase: () => at(column, COLUMN_WEIGHTS.inverseBase),
 			magic: magic ?? selectByFlag(e, "magic", overflowFlagOffset),
 			nextMagic: () => selectByFlag(e, "magic", overflowFlagOffset + 1),
-			splitter: hasSplitters(e) ? () => loadSplitter(e, band * FLAG_BYTES + FLAGS.splitter + parity) : undefined,
+			splitter: e.independentLanes ? undefined : () => loadSplitter(e, band * FLAG_BYTES + FLAGS.splitter + parity),
 		};
 	};
+}
+
+/** Like factoredWeights(), but for independent lanes with a table of every word's splitter. */
+export function tabledSplitters(e: Emitter): WordsLoader {
+	const factored = factoredWeights(e);
+	return (band, parity, magic) => ({
+		...factored(band, parity, magic),
+		splitter: () => e.load("wordSplitters", (2 * band + parity) * e.lanes),
+	});
 }
 
 /**

@@ -120,12 +120,13 @@ test.each([5, 8, 16])("the fastest kernel: %i threads", (threads) => {
 });
 
 test.each(laneVariants)(
-	"$name: squares and subtracts 2 in every lane, at every length up to 1280 in every shape",
+	"$name: squares and subtracts 2 in every lane, in every shape up to 1280 words and in each longer default shape",
 	({ name, lanes }) => {
 		const seed = SEED;
 		const random = seeded(seed);
-		for (const length of [...LENGTHS.filter((words) => words <= 1280), 2304, 4096]) {
-			for (const shape of shapesFor(length, lanes, true)) {
+		for (const length of LENGTHS.filter((words) => words <= 16_384)) {
+			const triesAllShapes = length <= 1280 || length === 2304 || length === 4096;
+			for (const shape of triesAllShapes ? shapesFor(length, lanes, true) : [defaultShape(length, name)]) {
 				const exponents = Array.from({ length: lanes }, () => 2 * Math.floor(((7 + 12 * random()) * length) / 2) + 1);
 				const squarer = new LaneSquarer({ exponents, shape, kernel: name });
 				const references = exponents.map((exponent) => new BigIntSquarer(exponent));
@@ -143,6 +144,9 @@ test.each(laneVariants)(
 					references.map((reference, i) => reference.squareMinusTwo(3, shifts[i] ?? 0)),
 				);
 				expect(squarer.read(), context).toEqual(references.map((reference) => reference.readBytes()));
+				squarer.multiplyByWords(squarer.readWords());
+				for (const reference of references) reference.square(1);
+				expect(squarer.read(), `${context}: product`).toEqual(references.map((reference) => reference.readBytes()));
 				squarer.close();
 			}
 		}
