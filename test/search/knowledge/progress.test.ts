@@ -46,7 +46,7 @@ describe("the exponents to test", () => {
 
 	it("are counted exactly, also in chunks that the search has not reached", () => {
 		const knowledge = new Knowledge({ from: 8_192 });
-		const interval = { start: OPEN[3]!, end: OPEN.at(-2)! };
+		const interval = { start: OPEN[3]!, end: OPEN.at(-2) };
 		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 5);
 		give(knowledge, "tested", OPEN[2]!, OPEN[3]!);
 		give(knowledge, "disputed", OPEN[4]!);

@@ -63,6 +63,14 @@ it.for([true, false])("a prime far above a node's range is checked only in a clu
 });
 
 describe("a node without workers", () => {
+	it.for(["prime", "known"])("counts an announced prime as verified only if it has tested it (%s)", (verdict) => {
+		const node = new ScriptedNode({ workers: 0, from: 9_000, to: 10_000, searches: false });
+		node.carrier.send("PRIME", 9_689);
+		const outcome = verdict === "prime" ? { kind: "LL", res64: "0".repeat(16), shift: 1 } : null;
+		node.feed({ type: "verdict", exponent: 9_689, verdict, outcome });
+		expect(node.core.exponentStatus(node.now, 9_689).isVerifiedHere).toBe(verdict === "prime");
+	});
+
 	it("checks a file that an earlier release has stored, even if its finder has gone", () => {
 		const { node } = withClaim({ workers: 0 });
 		node.restart();
