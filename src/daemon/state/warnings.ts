@@ -45,7 +45,9 @@ export interface Observations {
 export function warningsOf(observed: Observations): string[] {
 	const { recent, distantWork } = observed;
 	const warnings: string[] = [];
-	if (observed.isIsolated) {
+	const configured = observed.addresses.filter(({ source, cause }) => source === "configured" && cause !== "self");
+	const isFirstAttempt = configured.length > 0 && configured.every(({ state }) => state === "connecting");
+	if (observed.isIsolated && !isFirstAttempt) {
 		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine for now.`);
 	}
 	const unreachable = recent.latest("not-reachable")?.fields;

@@ -71,6 +71,13 @@ it("explains isolation by a configured peer first", () => {
 	expect(warnings()).toContain("refused lab3:1 (duplicate id)");
 });
 
+it("does not warn before the first attempt to connect has failed", () => {
+	const { warnings } = observe({ isIsolated: true });
+	const pending = { address: "lab1:5001", source: "configured", state: "connecting", cause: null, hint: null };
+	expect(warnings({ addresses: [pending] })).toBe("");
+	expect(warnings({ addresses: [{ ...pending, state: "failed", hint: "timed out" }] })).toContain("timed out");
+});
+
 it("forgets a refusal after a peer has connected", () => {
 	const { write, warnings } = observe({ isIsolated: true });
 	write("outsider-refused", { host: "lab2", reason: "another network key" });
