@@ -143,10 +143,13 @@ test.each(laneVariants)(
 				expect(ends, `${context}: shifts`).toEqual(
 					references.map((reference, i) => reference.squareMinusTwo(3, shifts[i] ?? 0)),
 				);
-				expect(squarer.read(), context).toEqual(references.map((reference) => reference.readBytes()));
+				// Comparing the arrays themselves would take many minutes to print their difference.
+				const firstWrongLane = (): number =>
+					squarer.read().findIndex((residue, i) => Buffer.compare(residue, references[i].readBytes()) !== 0);
+				expect(firstWrongLane(), context).toBe(-1);
 				squarer.multiplyByWords(squarer.readWords());
 				for (const reference of references) reference.square(1);
-				expect(squarer.read(), `${context}: product`).toEqual(references.map((reference) => reference.readBytes()));
+				expect(firstWrongLane(), `${context}: product`).toBe(-1);
 				squarer.close();
 			}
 		}
