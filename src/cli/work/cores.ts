@@ -35,11 +35,13 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 		.flatMap((name) => new Worktodo(readText(join(config.dir, name))).assignments)
 		// Ignore certification assignments, which are too short to affect the choice.
 		.filter(({ type }) => type !== "Cert");
+	// An empty list will be filled later, so it says nothing about the amount of work.
+	const expectsMore = config.primenet || assignments.length === 0;
 	const { workers, threads, reason } = await divideCores({
 		cores: config.cores,
 		exponent: typicalExponent(assignments, config),
-		// An empty list will be filled later, so it says nothing about the amount of work.
-		assignments: config.primenet || assignments.length === 0 ? undefined : assignments.length,
+		// A short list must not override an explicit --threads 1, which checkCores() accepts.
+		assignments: expectsMore || config.given.has("threads") ? undefined : assignments.length,
 		proof: { power: makesProofs(assignments, config) ? config["proof-power"] : 0, diskGib: config["proof-disk"] },
 		dataDir: join(config.dir, DATA_DIR),
 		onMeasure: () => log("benchmarking worker and thread counts; this may take a minute or two"),

@@ -10,12 +10,13 @@ const LINE = "PRP=N/A,1,2,10000019,-1\n";
 it.each([
 	{ name: "one line", list: LINE, primenet: false, workers: 1, threads: 2 },
 	{ name: "one line and PrimeNet", list: LINE, primenet: true, workers: 2, threads: 1 },
+	{ name: "one line and --threads 1", list: LINE, primenet: false, given: ["threads"], workers: 2, threads: 1 },
 	{ name: "an empty list", list: "", primenet: false, workers: 2, threads: 1 },
-])("divides two cores for $name", async ({ list, primenet, workers, threads }) => {
+])("divides two cores for $name", async ({ list, primenet, given, workers, threads }) => {
 	const dir = mkdtempSync(join(tmpdir(), "gimps-node-"));
 	onTestFinished(() => rmSync(dir, { recursive: true }));
 	writeFileSync(join(dir, "worktodo.txt"), list);
 	// This preference stands for exponents near 10 million, which need no benchmark.
-	const config = { dir, cores: 2, workers: 1, threads: 1, primenet, workpref: "161" };
+	const config = { dir, cores: 2, workers: 1, threads: 1, primenet, workpref: "161", given: new Set(given) };
 	expect(await withCores(config, () => {})).toMatchObject({ workers, threads });
 });
