@@ -114,7 +114,7 @@ function radixPairsFor(length: number, lanes: number, independentLanes: boolean)
 	return [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, ...(length > MAX_CACHED_LENGTH ? UNCACHED_RADIX_PAIRS : [])];
 }
 
-/** Of two shapes that it rates equally, defaultShape() takes the earlier, so pairs without an odd stage come first. */
+/** Pairs without an odd stage come first, because defaultShape() breaks ties by the order of this list. */
 function laneRadixPairs(lanes: number): typeof RADIX_PAIRS {
 	const firstRadices = lanePointCounts(lanes);
 	const withOddStage = [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, [4, 3] as const].filter(
