@@ -45,9 +45,7 @@ export interface Observations {
 export function warningsOf(observed: Observations): string[] {
 	const { recent, distantWork } = observed;
 	const warnings: string[] = [];
-	const configured = observed.addresses.filter(({ source, cause }) => source === "configured" && cause !== "self");
-	const isFirstAttempt = configured.length > 0 && configured.every(({ state }) => state === "connecting");
-	if (observed.isIsolated && !isFirstAttempt) {
+	if (observed.isIsolated && !isFirstAttempt(observed)) {
 		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine for now.`);
 	}
 	const unreachable = recent.latest("not-reachable")?.fields;
@@ -76,6 +74,15 @@ export function warningsOf(observed: Observations): string[] {
 		);
 	}
 	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
+}
+
+/** Whether the first DHT search or the first dials are under way. Addresses in --peers take precedence. */
+function isFirstAttempt({ addresses, join, recent }: Observations): boolean {
+	if (join !== null && recent.latest("table-missed", "table-reached") === undefined) return true;
+	const others = addresses.filter(({ cause }) => cause !== "self");
+	const configured = others.filter(({ source }) => source === "configured");
+	const states = (configured.length > 0 ? configured : others).map(({ state }) => state);
+	return states.includes("connecting") && !states.includes("failed");
 }
 
 /** Explains why no peer is connected, from the latest connection attempts. Addresses in --peers take precedence. */

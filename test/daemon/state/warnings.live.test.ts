@@ -73,6 +73,20 @@ it("gives the latest cause for having no peer, while it has none", async () => {
 	await untilWarns(node, /^No peer is connected: (the last connection ended|could not reach)/);
 });
 
+it("does not warn until the first dial to a remembered peer has failed", async () => {
+	const peer = await bed.node(testOf(4_253));
+	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
+	const earlier = await bed.node([...args, "--peers", String(peer.port)]);
+	await until("it has the peer's result", async () => (await earlier.state()).search.standing.length > 1);
+	await earlier.end("SIGTERM");
+	// The system accepts the connection, but the suspended peer does not answer.
+	signalAll([peer.pid], "SIGSTOP");
+	const node = await bed.node(args);
+	const firstWarning = await until("it warns", async () => (await node.state()).hunt!.warnings[0]);
+	signalAll([peer.pid], "SIGCONT");
+	expect(firstWarning).toContain("could not reach the remembered peer");
+});
+
 it("names a host with another network key", async () => {
 	const other = await bed.node(keyArgs(1));
 	const node = await bed.node([...keyArgs(2), "--peers", String(other.port)]);

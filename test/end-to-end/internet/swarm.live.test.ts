@@ -154,8 +154,10 @@ test.concurrent(
 	async ({ bed, expect }) => {
 		const later = await freePorts(4);
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
+		const firstWarning = await until("it warns", async () => (await node.state()).hunt!.warnings[0]);
+		expect(firstWarning).toContain("the DHT is not responding");
 		await node.logged("table unreachable", { join: "lab" });
-		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("the DHT is not responding")]);
+		expect((await node.state()).hunt!.warnings).toEqual([firstWarning]);
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("looking for others")]);
