@@ -31,6 +31,7 @@ export type CoreChoice = Division & { readonly reason: string };
 const MIN_LONG_EXPONENT = 20_000_000;
 /** Below about this exponent the transform is too short for threads (usefulThreads() in default-shape.ts). */
 const MIN_THREADED_EXPONENT = 2_000_000;
+export const THREADS_DO_NOT_HELP = "extra threads would not speed up this work";
 const FEW_ASSIGNMENTS = "there are fewer assignments than cores";
 /** Fewer tests on more threads are preferred if they reach this share of the best throughput. */
 const ACCEPTED_SHARE = 0.9;
@@ -82,7 +83,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 			const divisions = possibleDivisions(cores, assignments);
 			return { ...divisions[divisions.length - 1]!, reason: FEW_ASSIGNMENTS };
 		}
-		const whyNoThreads = cores === 1 ? "only one core is available" : "extra threads would not speed up this work";
+		const whyNoThreads = cores === 1 ? "only one core is available" : THREADS_DO_NOT_HELP;
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}

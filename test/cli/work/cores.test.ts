@@ -18,5 +18,7 @@ it.each([
 	writeFileSync(join(dir, "worktodo.txt"), list);
 	// This preference stands for exponents near 10 million, which need no benchmark.
 	const config = { dir, cores: 2, workers: 1, threads: 1, primenet, workpref: "161", given: new Set(given) };
-	expect(await withCores(config, () => {})).toMatchObject({ workers, threads });
+	const log: string[] = [];
+	expect(await withCores(config, (line) => log.push(line))).toMatchObject({ workers, threads });
+	expect(log[0]!.endsWith(": --threads is 1")).toBe(given !== undefined);
 });
