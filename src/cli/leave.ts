@@ -93,5 +93,5 @@ function report(selection: Selection, answers: readonly Answer[]): void {
 			: "";
 		throw new CommandError(describeNoNode(selection) + hint);
 	}
-	process.stderr.write(textOfAnswers(answers));
+	process.stderr.write(textOfAnswers(selection, answers));
 }

@@ -120,10 +120,14 @@ export function labelled(answer: Answer, name: string | undefined): Answer {
 }
 
 /** The answers as text. Throws CommandError if all nodes have refused. */
-export function textOfAnswers(answers: readonly Answer[]): string {
+export function textOfAnswers(selection: Selection, answers: readonly Answer[]): string {
 	const lines = answers.flatMap((answer) => answer.lines);
-	if (answers.every(({ isRefused }) => isRefused === true)) throw new CommandError(lines.join("; "));
-	return lines.map((line) => `${line}\n`).join("");
+	if (answers.some(({ isRefused }) => isRefused !== true)) return lines.map((line) => `${line}\n`).join("");
+	// The nodes of a cluster have no control channel, and take commands only through its dashboard.
+	const { runningNodes } = selection;
+	const lacksChannels = runningNodes.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
+	const [cluster] = lacksChannels ? findClusters(selection) : [];
+	throw new CommandError(cluster === undefined ? lines.join("; ") : describeCluster(cluster));
 }
 
 /** Sends a request to the process that has locked the folder. `subject` names that process in error messages. */

@@ -37,7 +37,7 @@ function define(command: "pause" | "resume", describe: string): Command {
 			const hasWork = !isNodeNamed && selection.hasWork;
 			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(selection)));
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
-			const text = textOfAnswers(answers);
+			const text = textOfAnswers(selection, answers);
 			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
 			// If nothing is running, the `paused` marker file is the command's only effect, so failing to set it is an error.
 			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));

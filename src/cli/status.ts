@@ -88,7 +88,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			if (argv.dir !== undefined && !argv.watch) checkFolder(argv.dir);
 			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
 			const selection = await select({ ...config, node: number ?? config.node });
-			if (exponent !== null) return textOfAnswers(await askNodes(selection, { command: "explain", exponent }));
+			if (exponent !== null) {
+				return textOfAnswers(selection, await askNodes(selection, { command: "explain", exponent }));
+			}
 			const clusters = argv.json || config.given.has("http") ? [] : findClusters(selection);
 			const footer = clusters.map((cluster) => `\n${describeCluster(cluster)}\n`).join("");
 			const nodes = findStates(query, selection).then((report) => formatReport(report, argv, maxWidth) + footer);
@@ -198,7 +200,7 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 
 async function askLocally(selection: Selection): Promise<Report> {
 	const answers = await askNodes(selection, { command: "state" });
-	return { states: answers.flatMap(({ state }) => state ?? []), remarks: textOfAnswers(answers) };
+	return { states: answers.flatMap(({ state }) => state ?? []), remarks: textOfAnswers(selection, answers) };
 }
 
 async function askOverHttp(root: string, node: number | null, password: Password | null = null): Promise<Report> {

@@ -35,3 +35,12 @@ test("leave and status name a running assignment, but not one that has stopped",
 	await cluster.end("SIGTERM");
 	expect(await reply(bed, cwd, "leave")).toContain("no node is running");
 });
+
+test("pause says how to control the nodes of a cluster", async ({ bed }) => {
+	const cwd = bed.folder();
+	const port = await freePorts(2);
+	const cluster = bed.run(`cluster --nodes 2 --base-port ${port} --http 0 --data-dir gimps-data`.split(" "), { cwd });
+	await cluster.logged("listening");
+	const text = await reply(bed, cwd, "pause", "--data-dir", "gimps-data");
+	expect(text).toContain(`gimps-node: a cluster is running with PID ${cluster.pid}: control its nodes at`);
+});
