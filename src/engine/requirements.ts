@@ -3,17 +3,13 @@
 // (proof-space.ts) and the second stage of P-1 have limits of their own.
 import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
 import { CostModel } from "./host/cost-model.ts";
+import { bytesOfSaves } from "./proof-space.ts";
 
 /**
  * Smaller exponents are not checked for memory or disk shortages: they fit on any machine that can run this program.
  */
 const MIN_CHECKED_EXPONENT = 20_000_000;
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 3.5 } as const;
-/**
- * The peak disk use of a test's checkpoints, in residues: two files are kept while a third is written, and each holds
- * three residues.
- */
-const RESIDUES_IN_SAVES = 9;
 const DAY_SECONDS = 86_400;
 
 interface Place {
@@ -32,7 +28,7 @@ export async function describeShortage(exponent: number, { dataDir, workers }: P
 		const remedy = fitting > 0 ? `lower --workers to ${fitting}` : "add memory, or choose smaller exponents";
 		problems.push(`a worker needs up to ${mib(neededMemory)} of memory, but there is only ${mib(memory)}: ${remedy}`);
 	}
-	const neededDisk = (RESIDUES_IN_SAVES * exponent) / 8;
+	const neededDisk = bytesOfSaves(exponent);
 	const disk = dataDir === null ? Infinity : await freeDiskBytes(dataDir).catch(() => Infinity);
 	if (neededDisk > disk) {
 		problems.push(
