@@ -161,6 +161,15 @@ test("the self-check uses long rows if the transform has long rows", () => {
 	expect(load.mock.contexts).toMatchObject([{ transformLength: 512 }]);
 });
 
+test("the self-check does without a splitter table if the transform does", ({ skip }) => {
+	skip(!availableKernels().includes("native-512"), "this CPU has no AVX-512");
+	const load = vi.spyOn(LaneSquarer.prototype, "load");
+	onTestFinished(() => load.mockRestore());
+	const shape = shapesFor(8_192, 8, true).find(({ columnStages }) => columnStages > 1);
+	expect(new TrustedKernels([]).passesCheck("native-lanes-512", shape)).toBe(true);
+	expect(load.mock.contexts).toMatchObject([{ transformLength: 8_192 }]);
+});
+
 test("a test uses the length and kernel that tune() has found", async () => {
 	const exponent = 44_497;
 	const entry = tune(exponent, { msPerCandidate: 1 });
