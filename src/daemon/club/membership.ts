@@ -112,15 +112,17 @@ export class Membership {
 	/** Returns the lines in which `leave` says what would be lost with this node. */
 	async describeSoleCopies(): Promise<string[]> {
 		const undelivered = await this.#soleCopies.find();
-		const outlook =
-			this.#node.core.status().links.length === 0
-				? `no peer is connected: ${this.#soleCopies.remedy}`
-				: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
+		const isAlone = this.#node.core.status().links.length === 0;
+		const outlook = isAlone
+			? `no peer is connected: ${this.#soleCopies.remedy}`
+			: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
 		const allClear =
 			this.#node.peerMemory.deliveredSeq > 0
 				? "its peers have all results that it has computed so far"
 				: "it has no results to pass on";
-		const own = undelivered === null ? [allClear] : [`warning: no peer is known to have ${undelivered.what}`, outlook];
+		// A node that is searching usually has a few results on their way, which is no reason for a warning.
+		const prefix = isAlone ? "warning: " : "so far, ";
+		const own = undelivered === null ? [allClear] : [`${prefix}no peer is known to have ${undelivered.what}`, outlook];
 		const kept = await this.#soleCopies.findOfClub(this.#club.invitedMachines());
 		if (kept === null) return own;
 		const warning = `warning: this node may have the last copy of ${kept.what}: no remaining member is known to have one`;
