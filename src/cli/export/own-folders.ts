@@ -44,7 +44,7 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 	);
 	if (uncertain.length > 0) {
 		remarks.push(
-			`the results of ${uncertain.map(describe).join(", ")} count as yours; use --node to select a single node`,
+			`the results of ${uncertain.map(describe).join(", ")} count as yours; use --node to choose which node counts`,
 		);
 	}
 	return {
