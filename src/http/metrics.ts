@@ -32,7 +32,7 @@ export const GAUGES: readonly [
 		"Recently claimed primes that this node could neither confirm nor refute.",
 		(state) => state.unverified.length,
 	],
-	["search_workers", "Compute processes.", (state) => state.search.workers],
+	["search_workers", "Workers that the search is configured to use.", (state) => state.search.workers],
 	[
 		"search_above_exponent",
 		"The search tests exponents above this one; 0 while no search is running.",
@@ -57,7 +57,7 @@ export const GAUGES: readonly [
 	["leases", "Keys that hold a lease, including this node's.", (state) => state.search.keys_at_work],
 	["cells_leased", "Blocks of exponents that any node has leased.", (state) => state.search.cells_leased],
 	["cells_held", "Blocks of exponents that this node has leased.", (state) => state.search.cells_held],
-	["tests_running", "Tests that are running.", (state) => state.search.testing.length],
+	["tests_running", "Tests in progress, including paused ones.", (state) => state.search.testing.length],
 	["start_time_seconds", "Unix time at which the node started.", (state) => state.started],
 	["links_by_way", "Connections to identified peers, by transport.", countLinksByTransport, "way"],
 	["keys", "Keys of other nodes, by trust level.", (state) => state.search.keys, "standing"],

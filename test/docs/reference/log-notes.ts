@@ -24,7 +24,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"duplicate-id": "two nodes with the id `peer` connect to the same third node, which accepts only the first",
 	"peers-remembered":
 		"the [addresses from earlier runs](../running/networks.md#remembered-peers) that the node may dial",
-	"outsider-refused": "a connection was refused because the two ends do not have the same network key",
+	"outsider-refused":
+		"a connection was refused because the two ends do not have the same network key; logged at most once an hour for each host",
 	"visitor-refused":
 		"a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) was reached",
 	"schedule-doubtful": "`--hours` probably means something other than intended; `hint` shows the likely spelling",
@@ -52,21 +53,21 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"new-prime":
 		"this node has found or verified a prime that is not in its list of known ones ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"club-moved-on": "this node is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
-	"members-idle": "those members have [an earlier range](../hunting/club.md#move-on-to-another-range)",
+	"members-idle": "those members probably have [an earlier range](../hunting/club.md#move-on-to-another-range)",
 	"range-apart":
 		"all other nodes are working on exponents less than half, or more than twice, the size of those in this node's range",
 	"nobody-found": "with `--join`: the DHT has no other node with this network name and key",
 	engine:
 		"for example, a computation error was detected and corrected, a compute process died, or a save or a proof cannot be written. `kind` is `save-failed` or `process-died` where that applies. If errors are frequent, test the machine with `gimps-node torture`",
 	ledger:
-		"the database or an imported list was damaged or unreadable, other users could read the node's key, or the node has a new key",
+		"the database or an imported list was damaged or unreadable, other users could read the node's key, commands cannot reach the node, a requeued job is waiting for its folder, or the node has a new key",
 	"key-wrong": "the key published a false result; its results no longer count",
 	"key-forked": "a copied or restored data folder can cause this; its owner continues with a new key",
 	"results-dropped":
 		"the node has [no room for more keys](constants.md), and deleted the `results` of some untrusted `keys`",
 	"residue-contradicted":
 		"a test on this node produced a residue that differs from the one in an imported list: one of the two is wrong",
-	"proof-deleted": "`foreign` is true for another member's proof",
+	"proof-deleted": "`foreign` is true for another member's proof, and `checked` if the result had been double-checked",
 	"proofs-over-limit": "the node [keeps them](../hunting/graphics-cards.md#disk-and-results)",
 	"program-paused":
 		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
@@ -83,14 +84,14 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
 	searching:
 		"once a minute while a search is running; `percent` refers to the `stage`, and `seconds_to_go` to the whole test",
-	"test-progress": "every ten minutes, for each long test that `searching` does not show",
+	"test-progress": "every ten minutes, for each test with at least ten minutes to go that `searching` does not show",
 	"proof-planned": "a `power` of 0 means no proof",
 	"peer-missed":
 		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
 	"prime-found":
 		"this node found a prime that no peer had announced. Here, in `prime confirmed` and in `gossip`, `gap_below` is the largest exponent if this prime came after it",
 	"prime-confirmed":
-		"this node confirmed another node's prime by testing it; `finder` is null if it does not know who found it",
+		"this node confirmed another node's prime by testing it or verifying its proof; `finder` is null if it does not know who found it",
 	"finder-settled": "several nodes claim the same discovery; `originator` is credited from now on",
 	"key-known": "enough of its results were confirmed",
 	"checking-proof": "once a minute",
