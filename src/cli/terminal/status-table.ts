@@ -67,9 +67,9 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	// Nodes of the same club share one overview, so it is printed once.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
 	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
-	// clubLines() already includes a club's warnings.
-	const warnings = (best?.club?.is_private === true ? [] : states).flatMap(({ hunt, label }) =>
-		(hunt?.warnings ?? []).map((line) => `${label}: ${line}`),
+	const inOverview = new Set(best?.club?.is_private === true ? best.hunt?.warnings : []);
+	const warnings = states.flatMap(({ hunt, label }) =>
+		(hunt?.warnings ?? []).filter((line) => !inOverview.has(line)).map((line) => `${label}: ${line}`),
 	);
 	return [
 		...opening,

@@ -59,3 +59,15 @@ it("prints a note once, and names the nodes unless it applies to all", () => {
 	expect(statusTable([ada, { name: "Bob" }], 200)).toContain("Ada: It is slow.");
 	expect(status()).not.toContain("Note");
 });
+
+it("prints the warnings of every node of a club, and a common one once", () => {
+	const states = ["Ada", "Bob", "Cleo"].map((name) => ({
+		name,
+		search: { mode: "shared", settled: {} },
+		club: { is_private: true },
+		hunt: { warnings: ["The club has moved on.", `A save of ${name} failed.`] },
+	}));
+	const text = statusTable(states, 200);
+	expect(text.match(/A save of \w+ failed/g)).toHaveLength(3);
+	expect(text.match(/moved on/g)).toHaveLength(1);
+});
