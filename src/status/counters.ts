@@ -36,7 +36,11 @@ export const COUNTERS = {
 	messages_dropped: ["messages_dropped_total", "Messages dropped because too many arrived, by type.", "type"],
 	faults: ["faults_total", "Protocol violations by peers, by reason.", "reason"],
 	connections_refused: ["connections_refused_total", "Connections refused, by reason.", "reason"],
-	log_lines_dropped: ["log_lines_dropped_total", "Log lines that were not written, by reason.", "reason"],
+	log_lines_dropped: [
+		"log_lines_dropped_total",
+		"Log lines that were not written, by reason, apart from rate-limited gossip.",
+		"reason",
+	],
 } as const satisfies Readonly<Record<string, readonly [metric: string, help: string, label?: string]>>;
 
 /** A number for each counter; for a counter with a label, a number for each value of the label. */

@@ -1,4 +1,4 @@
-// How the rest of the program reads a running node. collect/create-view.ts implements this for a daemon.
+// How the rest of the program reads a running node. daemon/state/create-view.ts implements this.
 import type { NodeCounters } from "./counters.ts";
 import type { LogEntry, SeenFinds } from "./observations.ts";
 import type { NodeState } from "./node-state.ts";
