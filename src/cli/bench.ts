@@ -23,7 +23,7 @@ const BENCH_OPTIONS = optionGroup("Bench:", {
 
 export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	command: "bench",
-	describe: "Benchmark squarings and tests of several sizes on this machine",
+	describe: "Benchmark squarings of several sizes, and estimate test times",
 	builder: (yargs) => yargs.option("json", switchOption("print a JSON array instead of a table")),
 	examples: [
 		["$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"],

@@ -39,7 +39,7 @@ const CLASS_OPTIONS = optionGroup("Class:", {
 		read: parse.nodeName,
 	},
 	wait: {
-		help: "with --join: seconds to wait if the class cannot be reached",
+		help: "with --join: seconds to keep retrying after the connection to the class is lost",
 		fallback: "60",
 		read: parse.integer(0, 3_600),
 	},

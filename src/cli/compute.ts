@@ -86,7 +86,10 @@ const TEST_OPTIONS = {
 	}),
 	...PROOF_OPTIONS,
 	...optionGroup("Proof:", {
-		proof: { help: "file or folder for the proof; default: the proof folder in the data folder", read: path },
+		proof: {
+			help: "with --type prp: file or folder for the proof; default: the proof folder in the data folder",
+			read: path,
+		},
 	}),
 	threads: SHARED_OPTIONS.threads,
 	"data-dir": DATA_DIR_OPTION,
@@ -266,9 +269,9 @@ function chooseSearch(
 
 const CERTIFY_OPTIONS = {
 	...optionGroup("Certify:", {
-		squarings: { help: "number of squarings: the last number in a Cert= line", read: integer(1, 2 ** 31) },
+		squarings: { help: "number of squarings: the last number in a Cert= line; required", read: integer(1, 2 ** 31) },
 		start: {
-			help: "file with the start value: little-endian, optionally after an MD5 hash as the server sends it",
+			help: "file with the start value: little-endian, optionally after an MD5 hash as the server sends it; required",
 			read: path,
 		},
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },

@@ -32,7 +32,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
 	describe: "Serve a dashboard for nodes that are already running",
 	examples: [
-		["$0 dashboard", "show all nodes that were started in this folder"],
+		["$0 dashboard", "show this machine's nodes that were started in this folder"],
 		["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"],
 	],
 	handler: async (config) => {

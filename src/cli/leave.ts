@@ -44,12 +44,12 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 			.option(
 				"take-over",
 				switchOption(
-					"take over an absent member's reservation and test the exponent here, resuming from their save if their folder is in the data folder",
+					"take over an absent member's reservation and test the exponent here; a PRP test may resume from their save if their folder is in the data folder",
 				),
 			),
 	examples: [
 		["$0 drop 160000103", "leave this exponent to other nodes"],
-		["$0 drop Sophie --take-over", "test all exponents that Sophie had started"],
+		["$0 drop Sophie --take-over", "take over all of Sophie's reservations in this node's range"],
 	],
 	handler: async (config, { exponent: text, undo, "take-over": takesOver }) => {
 		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT cancels the test");

@@ -13,7 +13,7 @@ const GIB = 2 ** 30;
 
 export const PROOF_OPTIONS = optionGroup("Proof:", {
 	"proof-power": {
-		help: "proof power: each step halves the verification time and doubles the disk space; 0: no proof; default: depends on the exponent",
+		help: "proof power of a PRP test: each step halves the verification time and doubles the disk space; 0: no proof; default: depends on the exponent",
 		read: integer(0, powers.MAX_PROOF_POWER),
 	},
 	"proof-disk": { help: "maximum disk space for generating one proof, in GiB", fallback: "10", read: gib },

@@ -29,12 +29,14 @@ const { user, computer, autoprimenet } = WORK_OPTIONS;
 
 export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 	export: {
-		help: "instead of printing, add this node's own results and their proofs to this folder; with --all, every member's",
+		help: "instead of printing, add this node's own results and their proofs to this folder; with --all, also other members' verified results",
 		read: path,
 	},
-	primenet: flagOption("with --export: let AutoPrimeNet upload the folder"),
-	user,
-	computer,
+	primenet: flagOption(
+		"with --export and --user: let AutoPrimeNet upload the folder; exponents below 1,000,000 are skipped unless you pass a lower --from",
+	),
+	user: { ...user, help: `with --export: ${user.help}` },
+	computer: { ...computer, help: `with --export: ${computer.help}` },
 	autoprimenet: {
 		...autoprimenet,
 		help: "path of autoprimenet.py, if it is not in that folder, your home folder or the PATH",

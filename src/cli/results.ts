@@ -38,7 +38,9 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	id: { ...NODE_OPTIONS.id, help: "select the node by its id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
-	all: flagOption("include results from untrusted and rejected keys; with --export, include all members' results"),
+	all: flagOption(
+		"include results from untrusted and rejected keys; with --export, include other members' factors and their tests with a proof",
+	),
 	mine: flagOption("print only this node's results"),
 });
 
@@ -51,7 +53,7 @@ export const resultsCommand = defineCommand(
 		command: "results",
 		describe: "Print the results that a node has stored, as GIMPS JSON lines",
 		examples: [
-			["$0 results --node 5001", "print all results that this node has stored from the network"],
+			["$0 results --node 5001", "print this node's own results and those of the nodes it trusts"],
 			["$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"],
 			["$0 results --export for-gimps --primenet --user NAME", "send the node's own results and proofs to GIMPS"],
 			["$0 results --export for-gimps --all", "verify and collect the results of a whole club"],

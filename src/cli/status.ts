@@ -38,7 +38,11 @@ import { checkFolder, workReports } from "./work/folder-report.ts";
 const WATCH_INTERVAL_MS = 2_000;
 
 const STATUS_OPTIONS = optionGroup("Status:", {
-	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: httpRoot },
+	http: {
+		help: "HTTP port or address of a node or a dashboard, to ask instead of the nodes in the data folder",
+		fallback: "8080",
+		read: httpRoot,
+	},
 	"http-password-file": PASSWORD_OPTION,
 	...LOCAL_NODE_OPTIONS,
 	exponent: {

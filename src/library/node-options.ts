@@ -30,9 +30,9 @@ export interface TableOptions {
 	readonly links?: number | string | undefined;
 	/** name to publish with the results; without it, the node is shown as a name such as Euler, or with `join` or `lan` as its host name */
 	readonly name?: number | string | null | undefined;
-	/** without `join`: number that identifies the node; default: its port, or with `lan` a number derived from its key */
+	/** without `join`: number that identifies the node; default: its port, or with `lan` or an invitation a number derived from its key */
 	readonly id?: number | string | null | undefined;
-	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT is set to the exponent */
+	/** shell command to run when this node finds a prime, or verifies one that is not in the list of known primes; GIMPS_EXPONENT holds the exponent */
 	readonly onPrime?: string | null | undefined;
 	/** TypeScript, JavaScript or Python file with your own handler for PING, PONG and PRIME */
 	readonly respond?: string | URL | null | undefined;
@@ -74,7 +74,7 @@ export interface TableOptions {
 	readonly kernel?: EitherCase<"auto" | "native" | "native-512" | "native-256" | "wasm-fma-256" | "wasm-fma-128" | "wasm-128"> | undefined;
 	/** memory for stage 2 of P-1, in MiB; with 0, only stage 1 can run; default: a quarter of this machine's memory */
 	readonly memory?: number | string | null | undefined;
-	/** priority from 0 (normal) to 19 (lowest); if given, it also applies to small tests and checks of primes, which otherwise run at 0; default: 19 */
+	/** priority from 0 (normal) to 19 (lowest); small tests and checks of primes use it only if you set it explicitly; default: 19 */
 	readonly nice?: number | string | undefined;
 	/** percentage of the time spent computing, to keep a laptop cool; default: 100 */
 	readonly throttle?: number | string | undefined;
@@ -90,7 +90,7 @@ export interface TableOptions {
 	readonly proveAbove?: number | string | undefined;
 	/** disk space for stored proofs, in GiB; each proof in progress may use the same amount; default: 10 */
 	readonly proofDisk?: number | string | undefined;
-	/** fraction of results that the network double-checks, from 0 to 1; default: 0.05 */
+	/** fraction of tests that the network double-checks at random, from 0 to 1; default: 0.05 */
 	readonly doubleCheck?: number | string | undefined;
 	/** exit when every exponent up to `to` has a result, after waiting for peers: up to a minute for results, and six hours for proofs; default: false */
 	readonly exitWhenDone?: Flag | undefined;
@@ -102,13 +102,13 @@ export interface TableOptions {
 	readonly evictEvery?: number | string | undefined;
 	/** seconds without a message after which a peer is evicted; default: 10 */
 	readonly staleAfter?: number | string | undefined;
-	/** how many times a PRIME message from this node may be forwarded; default: 2 */
+	/** how many times this node's PRIMEs may be forwarded; above 3, set it on every node; default: 2 */
 	readonly primeTtl?: number | string | undefined;
 	/** key file from gimps-node key; only nodes with the same key can connect */
 	readonly networkKey?: string | URL | null | undefined;
 	/** start without the peers remembered from earlier runs; default: false */
 	readonly forgetPeers?: Flag | undefined;
-	/** maximum number of connections to peers; defaults to 2048 in a private network; default: 128 */
+	/** maximum number of connections to peers; defaults to 2048 with a network key; default: 128 */
 	readonly maxLinks?: number | string | undefined;
 	/** accept many `visitors` from one public address or network; default: false */
 	readonly remoteRoom?: Flag | undefined;

@@ -31,14 +31,27 @@ import { readTextSync } from "../../platform/locked-files.ts";
 const INVITE_OPTIONS = optionGroup("Club:", {
 	from: { help: "lowest exponent to search; required", read: NODE_OPTIONS.from.read },
 	to: NODE_OPTIONS.to,
-	join: { help: "name of the network in the DHT", fallback: "club", read: NODE_OPTIONS.join.read },
+	join: {
+		help: "name of the network in the DHT; if omitted, an existing club keeps its name",
+		fallback: "club",
+		read: NODE_OPTIONS.join.read,
+	},
 	"network-key": {
 		...NODE_OPTIONS["network-key"],
 		help: "key file of an existing club; default: a new key, for a new club",
 	},
-	peers: { ...NODE_OPTIONS.peers, help: "always-on members, as HOST:PORT,HOST:PORT, to use instead of a DHT" },
-	"dht-bootstrap": { ...NODE_OPTIONS["dht-bootstrap"], help: "HOST:PORT of gimps-node dht; default: the public DHT" },
-	"data-dir": { ...NODE_OPTIONS["data-dir"], help: "data folder with the imported lists" },
+	peers: {
+		...NODE_OPTIONS.peers,
+		help: "always-on members, as HOST:PORT,HOST:PORT, to use instead of a DHT, or alongside one with --join or --dht-bootstrap; an existing club keeps its addresses unless you pass new ones",
+	},
+	"dht-bootstrap": {
+		...NODE_OPTIONS["dht-bootstrap"],
+		help: "HOST:PORT of gimps-node dht; default: the public DHT, or an existing club's setting",
+	},
+	"data-dir": {
+		...NODE_OPTIONS["data-dir"],
+		help: "data folder with the imported lists and your club's current invitation",
+	},
 });
 
 export const inviteCommand = defineCommand(INVITE_OPTIONS, {

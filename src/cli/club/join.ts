@@ -36,10 +36,10 @@ const JOIN_OPTIONS = {
 export const joinCommand = defineCommand(JOIN_OPTIONS, {
 	command: "join <file>",
 	describe: "Run a node with an invitation",
-	builder: (yargs) => withServiceOption(withFile(yargs, "the invitation")),
+	builder: (yargs) => withServiceOption(withFile(yargs, "the invitation, which overrides the defaults below")),
 	examples: [
 		["$0 join club.txt --name Sophie --cores all", "search with a club"],
-		["$0 join club.txt --name Sophie --cores all --service", "the same, as a service that starts at boot"],
+		["$0 join club.txt --name Sophie --cores all --service", "the same, as a service that starts at boot or login"],
 	],
 	handler: async ({ timerScale }, argv) => {
 		const invitation = await readInvitationFile(argv.file);

@@ -27,13 +27,13 @@ export const WORK_OPTIONS = {
 		user: { help: "mersenne.org username to credit with results (up to 20 characters)", read: parseName },
 		computer: { help: "computer name to include in results (up to 20 characters)", read: parseName },
 		"on-prime": {
-			help: "shell command to run when a test finds a prime; the exponent is passed in GIMPS_EXPONENT",
+			help: "shell command to run when a test finds a Mersenne prime; the exponent is passed in GIMPS_EXPONENT",
 			read: shellCommand,
 		},
 		status: { help: "write progress to this JSON file every 5 seconds", read: path },
 	}),
 	...optionGroup("PrimeNet (the GIMPS server):", {
-		primenet: flagOption("use AutoPrimeNet to fetch work and upload results, proofs and progress"),
+		primenet: flagOption("with --user: use AutoPrimeNet to fetch work and upload results, proofs and progress"),
 		autoprimenet: { help: "path to autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
 		"give-back": {
 			help: "return the assignment for this exponent to the server and exit",

@@ -32,6 +32,13 @@ const GUIDES: Record<string, string[]> = {
 
 /** These commands share most options with `run`. Their sections only name those, unless help or default differ. */
 const LIKE_RUN = ["cluster", "join"];
+/** What the list of shared options does not tell. */
+const DIFFERENCES_FROM_RUN: Readonly<Record<string, string[]>> = {
+	cluster: ["With `-- COMMAND`, options for nodes are not passed to your program."],
+	join: [
+		"The invitation supplies the defaults of `--from`, `--to`, `--network-key`, `--join`, `--dht-bootstrap` and `--peers`. If the peers are on other machines, `--host` and `--advertise` are chosen as with `--lan`.",
+	],
+};
 
 it("the reference has every command, option and variable", async () => {
 	const { words } = await surface();
@@ -85,6 +92,7 @@ function sectionOf(name: string, command: Command, rowsOfRun: string[][]): strin
 			),
 		),
 		...(shared.length === 0 ? [] : [`These options are the same as for [run](#run): ${shared.join(", ")}.`]),
+		...(DIFFERENCES_FROM_RUN[name] ?? []),
 		...guidesOf(name),
 	];
 }
