@@ -115,8 +115,10 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: use a smaller number`);
 		}
 		const hasProof = kind === "PRP" && interim === undefined;
-		if (!hasProof && (config["proof-power"] ?? 0) > 0) {
-			throw new UsageError("--proof-power: only a complete test with --type prp can have a proof");
+		if (!hasProof) {
+			const reason = "only a complete test with --type prp can have a proof";
+			if ((config["proof-power"] ?? 0) > 0) throw new UsageError(`--proof-power: ${reason}`);
+			if (config.given.has("proof") && !argv.json) process.stderr.write(`--proof is ignored: ${reason}\n`);
 		}
 		const { proof, description } = hasProof ? await chooseProofFor(exponent, { ...config, "data-dir": dataDir }) : {};
 		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);

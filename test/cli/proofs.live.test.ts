@@ -156,6 +156,12 @@ describe("proofs on the command line", () => {
 		expect(none.stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 
+	it("says that a Lucas-Lehmer test writes no proof, but only if one was asked for", async () => {
+		const asked = await gimpsNode("test", "127", "--proof", join(dataDir, "M127.proof"));
+		expect(asked).toMatchObject({ code: 0, stderr: expect.stringContaining("--proof is ignored") });
+		expect((await gimpsNode("test", "127")).stderr).not.toContain("ignored");
+	});
+
 	it.each([
 		[["test", "4409", "--proof-power", "3"], "only a complete test with --type prp"],
 		[["test", "127", "--type", "prp", "--proof-power", "9"], "at most 5 for exponent 127"],
