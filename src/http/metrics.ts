@@ -32,7 +32,7 @@ export const GAUGES: readonly [
 		"Recently claimed primes that this node could neither confirm nor refute.",
 		(state) => state.unverified.length,
 	],
-	["search_workers", "Workers that the search is configured to use.", (state) => state.search.workers],
+	["search_workers", "Workers of the search, including external programs.", (state) => state.search.workers],
 	[
 		"search_above_exponent",
 		"The search tests exponents above this one; 0 while no search is running.",
@@ -51,7 +51,7 @@ export const GAUGES: readonly [
 	],
 	[
 		"disputed_exponents",
-		"Exponents for which nodes report different results.",
+		"Exponents in the range with conflicting trusted results.",
 		(state) => state.search.settled.disputed,
 	],
 	["leases", "Keys that hold a lease, including this node's.", (state) => state.search.keys_at_work],

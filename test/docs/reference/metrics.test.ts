@@ -10,7 +10,7 @@ const rowOf = (name: string, help: string, label?: string): string[] => [code(`g
 it("the reference has every metric", async () => {
 	await expectPage("metrics", [
 		"# Metrics",
-		"A node with `--http PORT` serves `GET /metrics` [for Prometheus](../running/monitoring.md). Every metric also has the labels `node` and `name`. Once a label has 64 distinct values, new ones are counted as `other`. The usual `process_` and `nodejs_` metrics describe the daemon, excluding its compute processes.",
+		"A node with `--http PORT` serves `GET /metrics` [for Prometheus](../running/monitoring.md). Every metric also has the labels `node` and `name`. Once a counter's label has 64 distinct values, new ones are counted as `other`. The usual `process_` and `nodejs_` metrics describe the daemon, excluding its compute processes.",
 		"## Gauges",
 		table(
 			HEADER,
