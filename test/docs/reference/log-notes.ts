@@ -52,7 +52,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a node is starting for the first time, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has saved tests in `folder`",
 	"new-prime":
 		"this node has found or verified a prime that is not in its list of known ones ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
-	"club-moved-on": "this node is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
+	"club-moved-on": "this node probably has [an earlier range](../hunting/club.md#move-on-to-another-range)",
 	"members-idle": "those members probably have [an earlier range](../hunting/club.md#move-on-to-another-range)",
 	"range-apart":
 		"all other nodes are working on exponents less than half, or more than twice, the size of those in this node's range",
@@ -63,8 +63,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"the database or an imported list was damaged or unreadable, other users could read the node's key, commands cannot reach the node, a requeued job is waiting for its folder, or the node has a new key",
 	"key-wrong": "the key published a false result; its results no longer count",
 	"key-forked": "a copied or restored data folder can cause this; its owner continues with a new key",
-	"results-dropped":
-		"the node has [no room for more keys](constants.md), and deleted the `results` of some untrusted `keys`",
+	"results-dropped": "the node has reached [its limit on journals](constants.md), or on their size",
 	"residue-contradicted":
 		"a test on this node produced a residue that differs from the one in an imported list: one of the two is wrong",
 	"proof-deleted": "`foreign` is true for another member's proof, and `checked` if the result had been double-checked",
@@ -73,13 +72,13 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
 	"processor-behind": "factoring or proof verification cannot keep up with a `program`; logged at most once a day",
 	"log-withheld":
-		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many [`gossip`](../running/monitoring.md#follow-a-prime) lines",
-	"log-lost": "the node buffers up to 8 MiB of output before it drops lines",
+		"a rate-limited kind of line occurred over 100 times in a minute (400 about links and peers; [`gossip`](../running/monitoring.md#follow-a-prime) has its own limit)",
+	"log-lost": "for a slow reader, the node buffers 8 MiB before dropping lines",
 	"routines-chosen":
 		"the `--respond` file defines routines. `send_pings_to_everyone` and `evict_stale_peers` say whether the routine in use comes from the `file` or the `node`, and `reason` explains why a routine in the file is not used",
 	"respond-reloaded": "the `--respond` file, or one that it imports, was saved, and the node now uses its new version",
 	gossip:
-		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` sent it with this `ttl` (null: it is the node's own), and it was forwarded to the peers in `sent_to`",
+		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` (null for the node's own) sent it with this `ttl`, and `sent_to` lists the recipients",
 	summary:
 		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
 	searching:
@@ -97,15 +96,15 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"checking-proof": "once a minute",
 	"test-given-up":
 		"another node has taken over the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",
-	"waiting-to-exit": "after `leave` or with `--exit-when-done`; logged whenever the `reason` changes",
+	"waiting-to-exit": "after `leave` or with `--exit-when-done`; logged for each `reason` that lasts several seconds",
 	"cpu-busy": "once per run; see [priority](../running/resources.md#priority)",
-	"test-continued": "a pause, a restart or Sleep had interrupted the test",
+	"test-continued": "the test had been interrupted, for example by a pause",
 	"member-named":
 		"`key` has signed a name, and is now called `member`. Later lines have that name as `member` alongside `key`, and as `peer_name`, `originator_name` or `finder_name` alongside the node's id",
 	"prime-proved":
 		"the Lucas-Lehmer test is still to come ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"second-run-agrees": "follows `prime proved`",
-	"range-settled": "every exponent from `--from` to `--to` has a result, and the node has done its final double checks",
+	"range-settled": "the node has also done its final double checks. Without workers, `from` is at least 4,096",
 	"residue-confirmed": "a test on this node produced the same residue as in an imported list (`gimps-node known`)",
 	"results-republished": "after a fork, the node republished `results` from its previous `key`",
 	kernels: "the squaring kernels in use, and why faster ones are not",
