@@ -1,23 +1,18 @@
 // Turns a student's code, in any of the languages, into callable functions. The code's clock and randomness are those
 // of the node that calls it, so that every run is reproducible, and what it prints is collected.
-import type { Helpers } from "../../respond/link.ts";
-import type { Folder, Python } from "../../respond/python/python-respond.ts";
+import type { Python } from "../../respond/python/python-respond.ts";
 import { loadJavaScript } from "./load-javascript.ts";
 import { loadSource } from "./load-source.ts";
 import { type LoadedFunction, PYTHON_FILE } from "./loaded-function.ts";
 
-/** The language and interpreter for a student's code, with the other files that the code may import. */
-export type Runtime =
-	| { readonly language: "js"; readonly helpers?: Helpers }
-	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder | undefined };
+/** The language and interpreter for a student's code. */
+export type Runtime = { readonly language: "js" } | { readonly language: "py"; readonly python: Python };
 
 /**
  * Loads a student's code. Rejects if the code has a syntax error, throws while it is loaded, or defines no function.
  */
 export function loadCode(code: string, runtime: Runtime): Promise<LoadedFunction> {
 	return loadSource({ code, language: runtime.language }, (text) =>
-		runtime.language === "js"
-			? loadJavaScript(text, runtime.helpers)
-			: runtime.python.load(text, PYTHON_FILE, runtime.folder),
+		runtime.language === "js" ? loadJavaScript(text) : runtime.python.load(text, PYTHON_FILE),
 	);
 }
