@@ -1,9 +1,8 @@
 // Cached access to results.json.txt, which grows for years. It is read once, and again only after another program has
 // changed it, so that looking up or appending a result does not take longer as it grows.
-import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import type { ByteString } from "./byte-string.ts";
-import { appendText, readText, truncateText } from "./text-file.ts";
+import { appendText, fingerprintOf, readText, truncateText } from "./text-file.ts";
 
 export class ResultsFile {
 	readonly path: string;
@@ -48,12 +47,12 @@ export class ResultsFile {
 			throw error;
 		}
 		this.#add(line);
-		this.#fingerprint = this.#currentFingerprint();
+		this.#fingerprint = fingerprintOf(this.path);
 	}
 
 	/** Reads the file if it has changed. */
 	refresh(): void {
-		const fingerprint = this.#currentFingerprint();
+		const fingerprint = fingerprintOf(this.path);
 		if (fingerprint === this.#fingerprint) return;
 		const text = readText(this.path);
 		this.#linesByExponent.clear();
@@ -71,10 +70,5 @@ export class ResultsFile {
 		}
 		this.#length += text.length;
 		this.#isTerminated = text === "" || text.endsWith("\n");
-	}
-
-	#currentFingerprint(): string {
-		const stats = statSync(this.path, { throwIfNoEntry: false, bigint: true });
-		return `${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
 	}
 }

@@ -40,6 +40,12 @@ export function readText(path: string): ByteString {
 	return codecFor(bytes).decode(bytes);
 }
 
+/** Returns a text that changes whenever the file does. */
+export function fingerprintOf(path: string): string {
+	const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
+	return `${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
+}
+
 /** Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError if it is damaged. */
 export function readJson(path: string): unknown {
 	const text = fromByteString(readText(path));

@@ -10,7 +10,7 @@ import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync, rmSync, truncateSync } from "../platform/retrying-files.ts";
 import { type ByteString, withoutBom } from "./byte-string.ts";
 import { type FileLockOptions, withFileLock } from "./file-lock.ts";
-import { finishReplacing, overwriteStart, readText, replaceText } from "./text-file.ts";
+import { fingerprintOf, finishReplacing, overwriteStart, readText, replaceText } from "./text-file.ts";
 import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
 
 /**
@@ -40,7 +40,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	const addingPath = join(options.folder, "worktodo.adding");
 	/** The path of the redo log from which text-file.ts completes an interrupted overwrite of worktodo.txt. */
 	const redoLog = join(options.dataDir, "worktodo.begun");
-	/** The content that was last read or written, and the file's fingerprint() at that time. */
+	/** The content that was last read or written, and the file's fingerprint at that time. */
 	let cached = new Worktodo("");
 	let cachedFingerprint = "";
 	let rewrittenAt = performance.now();
@@ -50,7 +50,7 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	/** Merges worktodo.add into worktodo.txt, and returns the content. */
 	async function read(): Promise<Worktodo> {
-		if (fingerprint() !== cachedFingerprint || [addingPath, ...addPaths].some(hasContent)) {
+		if (fingerprintOf(path) !== cachedFingerprint || [addingPath, ...addPaths].some(hasContent)) {
 			// Other programs overwrite the file in place, so reading without the lock could return half a line.
 			await withLock(() => {
 				resumeMerge();
@@ -66,12 +66,6 @@ export function openWorktodoFile(options: FolderOptions) {
 		if (cached.hasCrossedOutLines) await withLock(() => save(load().removeCrossedOut()));
 	}
 
-	/** Returns a text that changes whenever worktodo.txt does. */
-	function fingerprint(): string {
-		const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
-		return `${stats?.ino} ${stats?.size} ${stats?.mtimeNs} ${stats?.ctimeNs}`;
-	}
-
 	/**
 	 * Runs an action while holding the lock on worktodo.txt, which is required to load or change the file. Any write that
 	 * a crash or a full disk interrupted is completed first.
@@ -84,7 +78,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	}
 
 	function load(): Worktodo {
-		const before = fingerprint();
+		const before = fingerprintOf(path);
 		const text = readText(path);
 		if (text !== cached.text) cached = new Worktodo(text, cached);
 		cachedFingerprint = before;
@@ -93,14 +87,14 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	/** Like load(), but returns the cached content if worktodo.txt is long and appears unchanged. */
 	function current(): Worktodo {
-		return isRewriteDue() || fingerprint() !== cachedFingerprint ? load() : cached;
+		return isRewriteDue() || fingerprintOf(path) !== cachedFingerprint ? load() : cached;
 	}
 
 	/** Replaces or removes the line that best matches the key. */
 	function replace(key: string, replacement: ByteString | undefined): void {
 		const write = (line: ByteString, offset: number): boolean => overwriteStart(path, offset, line, CROSSED_OUT);
 		if (replacement === undefined && !isRewriteDue() && current().crossOut(key, write)) {
-			cachedFingerprint = fingerprint();
+			cachedFingerprint = fingerprintOf(path);
 		} else {
 			save(load().replace(key, replacement));
 		}
