@@ -14,6 +14,7 @@ import { formatNetworkKey } from "../../net/network-key.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { LARGEST_EXPONENT, MAX_LEGACY_EXPONENT } from "../../protocol/limits.ts";
+import { describeRange } from "../../status/describe/overview-parts.ts";
 import { defineCommand, withFile } from "../command.ts";
 import {
 	COPY_FILE,
@@ -128,10 +129,6 @@ function describeMeeting({ network, peers, bootstrap, usesDht }: Meeting): strin
 	if (!usesDht) return overTcp;
 	const dht = bootstrap.length > 0 ? `the DHT at ${bootstrap.join(", ")}` : "the public DHT";
 	return `through ${dht}, as "${network}"${peers.length > 0 ? `, and ${overTcp}` : ""}`;
-}
-
-function describeRange({ from, to }: Invitation): string {
-	return `from ${from} ${to === null ? "upwards" : `to ${to}`}`;
 }
 
 /** The invitation with which a node has joined in this data folder, if there is one. */

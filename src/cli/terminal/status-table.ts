@@ -7,7 +7,7 @@ import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { addressTable, describeMissingPeers } from "../../status/describe/addresses.ts";
 import { bestInformed, otherReservations } from "../../status/describe/other-nodes.ts";
-import { formatCount, formatTime } from "../../status/describe/overview-parts.ts";
+import { describeRange, formatCount, formatTime } from "../../status/describe/overview-parts.ts";
 import { isClubMember } from "../../status/describe/overview.ts";
 import {
 	describeStage,
@@ -198,7 +198,7 @@ function searchSummary(states: readonly ShownState[]): string[] {
 		? []
 		: gaps.map((gap) => `${gap.from} to ${gap.below - 1}${gap.is_held ? " (being tested)" : ""}`);
 	return [
-		...titled("Exponents", [`from ${from} ${to === null ? "upwards" : `to ${to}`}, according to ${best.label}`]),
+		...titled("Exponents", [`${describeRange({ from, to })}, according to ${best.label}`]),
 		...titled("Done", done),
 		...titled("Gaps", open),
 		...titled("Other nodes", others.length === 0 ? [] : [others.join(", ")]),

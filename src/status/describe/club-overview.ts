@@ -4,6 +4,7 @@ import { JOB_NAME } from "../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { Activity } from "../node-state.ts";
 import {
+	describeRange,
 	formatCount,
 	formatEstimate,
 	formatTime,
@@ -43,7 +44,7 @@ export function clubSummary(state: ShownState, now: number | null) {
 		notes.push(`This node has accepted ${formatCount(unverified)} of the results without verifying them.`);
 	}
 	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
-	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
+	return { title: `Exponents ${describeRange(state.search, formatCount)}`, share: shareDone(done, left), facts, notes };
 }
 
 /** The completed fraction of the range; null if the range has no end. */
@@ -78,10 +79,6 @@ function unreportedFact({ hunt }: ShownState): Fact {
 	if (count === 0) return { label, text: "none" };
 	const text = `${formatCount(count)} result${count === 1 ? "" : "s"}`;
 	return { label, text, detail: "by this node: gimps-node results --export FOLDER --all" };
-}
-
-function describeRange({ from, to }: NonNullable<ClubMember["other_range"]>): string {
-	return `from ${formatCount(from)} ${to === null ? "upwards" : `to ${formatCount(to)}`}`;
 }
 
 function describeEnd({ club, search }: ShownState, now: number | null): string {
@@ -121,7 +118,7 @@ function memberRow(member: ClubMember, startedAt: number, now: number | null): O
 	return {
 		cells: [
 			total === 1 ? member.label || name : `${name} (${formatCount(total)} machines)`,
-			states.join(", ") + (range === null ? "" : `, in the range ${describeRange(range)}`),
+			states.join(", ") + (range === null ? "" : `, in the range ${describeRange(range, formatCount)}`),
 			...[tests, factors, checks].map(formatCount),
 			describeContact(member, startedAt, now),
 		],

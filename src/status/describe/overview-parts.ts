@@ -27,6 +27,10 @@ const MAX_PRECISE_SECONDS = 2 * 86_400;
 
 export const formatCount = (count: number): string => count.toLocaleString("en");
 
+export function describeRange(range: { from: number; to: number | null }, format = (n: number) => String(n)): string {
+	return `from ${format(range.from)} ${range.to === null ? "upwards" : `to ${format(range.to)}`}`;
+}
+
 /** Formats a Unix time. Other nodes may report any number, so an invalid date gives "unknown". */
 export function formatTime(unixSeconds: number): string {
 	const date = new Date(1_000 * unixSeconds);
