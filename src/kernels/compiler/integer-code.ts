@@ -74,15 +74,13 @@ export class IntegerCode {
 		}
 	}
 
-	/** Emits an assignment. A sum or a byte load goes directly into the variable's register, if it has one. */
+	/** Emits an assignment. A sum goes directly into the variable's register, if it has one. */
 	assign({ name, parts: [value] }: Assignment): void {
 		const variable = this.#frame.variable(name);
 		if (!isRegister(variable)) {
 			this.#asm.store(variable, this.#toRegister(value));
 		} else if (value.kind === "operation" && value.operator === "+") {
 			this.#asm.emit(Code.Lea_r64_m, [variable, this.#address(value, 0)]);
-		} else if (value.kind === "load" && value.bytes === 1) {
-			this.#asm.emit(Code.Movzx_r64_rm8, [variable, this.#address(value.parts[0], value.offset)]);
 		} else {
 			this.#asm.mov(variable, this.#directSource(value) ?? this.#toRegister(value));
 		}
