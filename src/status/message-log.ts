@@ -1,9 +1,8 @@
 // A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET /message_log and /events),
 // the primes that it accepted and the nodes that it met (GET /state), the messages that announced each prime (GET
 // /finds), and its counters (GET /metrics). event-recorder.ts fills it.
-import type { NodeCounters } from "./counters.ts";
 import type { Confirmation, Discovery, LogEntry, MessageEntry, SeenFinds } from "./observations.ts";
-import { countersAtStart } from "./counters.ts";
+import { countersAtStart, type NodeCounters } from "./counters.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { LaterDecisions } from "./later-decisions.ts";
 import { PeerHistory } from "./peer-history.ts";
