@@ -31,7 +31,6 @@ export type CoreChoice = Division & { readonly reason: string };
 const MIN_LONG_EXPONENT = 20_000_000;
 /** Below about this exponent the transform is too short for threads (usefulThreads() in default-shape.ts). */
 const MIN_THREADED_EXPONENT = 2_000_000;
-export const THREADS_DO_NOT_HELP = "extra threads would not speed up this work";
 const FEW_ASSIGNMENTS = "there are fewer assignments than cores";
 /** Fewer tests on more threads are preferred if they reach this share of the best throughput. */
 const ACCEPTED_SHARE = 0.9;
@@ -56,6 +55,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly exponent: number;
 	/** How many tests there are, if no others are expected. */
 	readonly assignments?: number | undefined;
+	/** Set if the user has passed --threads 1, the only value that --cores accepts beside it. */
+	readonly wantsOneThread?: boolean;
 	readonly dataDir: string;
 	/** The requested proof power (0: no proof; null: the default), and the disk space that each proof may use. */
 	readonly proof: { readonly power: number | null; readonly diskGib: number };
@@ -75,30 +76,29 @@ export function processBytes(exponent: number): number {
  * so that tests in progress can continue. It changes if the number of tests that fit on the machine changes enough.
  */
 export async function divideCores(request: Request, freeBytesOf = freeDiskBytes): Promise<CoreChoice> {
-	const { exponent, dataDir, proof, assignments = Infinity } = request;
+	const { exponent, dataDir, proof, assignments = Infinity, wantsOneThread = false } = request;
 	const cores = request.cores === "all" ? physicalCores() : request.cores;
 	const byMemory = Math.floor((SHARE_OF_MEMORY * memoryBytes()) / processBytes(exponent));
+	const whyOneThread = wantsOneThread ? "--threads is 1" : "extra threads would not speed up this work";
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		if (exponent >= MIN_THREADED_EXPONENT && assignments < cores && assignments <= byMemory) {
-			const divisions = possibleDivisions(cores, assignments);
-			return { ...divisions[divisions.length - 1]!, reason: FEW_ASSIGNMENTS };
+			return { ...possibleDivisions(cores, assignments).at(-1)!, reason: FEW_ASSIGNMENTS };
 		}
-		const whyNoThreads = cores === 1 ? "only one core is available" : THREADS_DO_NOT_HELP;
+		const whyNoThreads = cores === 1 ? "only one core is available" : whyOneThread;
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
 	ensureFolder(dataDir);
 	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
 	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
-	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk, assignments));
+	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk, assignments), wantsOneThread ? 1 : MAX_THREADS);
 	const mostTests = divisions[divisions.length - 1]!;
 	if (divisions.length === 1) {
+		if (mostTests.workers === cores) return { ...mostTests, reason: whyOneThread };
 		if (assignments <= Math.min(byMemory, byDisk)) return { ...mostTests, reason: FEW_ASSIGNMENTS };
 		const remedy = byDisk < byMemory && power > 0 ? "; a lower --proof-disk makes room for more" : "";
-		return {
-			...mostTests,
-			reason: `the ${byDisk < byMemory ? "disk" : "memory"} limits the number of concurrent tests${remedy}`,
-		};
+		const resource = byDisk < byMemory ? "disk" : "memory";
+		return { ...mostTests, reason: `the ${resource} limits the number of concurrent tests${remedy}` };
 	}
 
 	const path = join(dataDir, "cores.json");
@@ -131,10 +131,10 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
  * The ways to use the cores with at most maxWorkers tests, the fewest workers first. Each leaves at most an eighth of
  * the cores idle, if that is possible.
  */
-export function possibleDivisions(cores: number, maxWorkers: number): Division[] {
+export function possibleDivisions(cores: number, maxWorkers: number, maxThreads = MAX_THREADS): Division[] {
 	const all: Division[] = [];
 	for (let workers = 1; workers <= Math.max(1, Math.min(cores, maxWorkers)); workers++) {
-		const threads = Math.min(MAX_THREADS, Math.floor(cores / workers));
+		const threads = Math.min(maxThreads, Math.floor(cores / workers));
 		// Among choices with equally many threads, only the one with the most workers is kept.
 		if (all.at(-1)?.threads === threads) all.pop();
 		all.push({ workers, threads });

@@ -72,6 +72,15 @@ describe("the division of cores into workers and threads", () => {
 		},
 	);
 
+	it.each([
+		[200, 4, "--threads is 1"],
+		[25, 2, "the disk limits"],
+	])("keeps --threads 1 for long tests with %i GiB of disk", async (freeGib, workers, why) => {
+		const request = { cores: 4, exponent: 160_000_003, wantsOneThread: true, dataDir, onMeasure: expect.unreachable };
+		const choice = await divideCores({ ...request, proof: { power: 9, diskGib: 11 } }, async () => freeGib * 2 ** 30);
+		expect(choice).toEqual({ workers, threads: 1, reason: expect.stringContaining(why) });
+	});
+
 	it("stays as an earlier start has stored it", async () => {
 		const key = `${cpus()[0]?.model.trim() ?? process.arch}, 6 cores, exponents near 2^27`;
 		writeFileSync(join(dataDir, "cores.json"), JSON.stringify({ [key]: { workers: 2, threads: 3 } }));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { checkCores } from "../../options/cores.ts";
 import type { Config } from "../../options/reading.ts";
-import { divideCores, THREADS_DO_NOT_HELP } from "../../engine/cores.ts";
+import { divideCores } from "../../engine/cores.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
@@ -37,18 +37,17 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 		.filter(({ type }) => type !== "Cert");
 	// An empty list will be filled later, so it says nothing about the amount of work.
 	const expectsMore = config.primenet || assignments.length === 0;
-	// checkCores() accepts an explicit --threads 1, which a short list must not override.
 	const wantsOneThread = config.given.has("threads");
 	const { workers, threads, reason } = await divideCores({
 		cores: config.cores,
 		exponent: typicalExponent(assignments, config),
 		assignments: expectsMore || wantsOneThread ? undefined : assignments.length,
+		wantsOneThread,
 		proof: { power: makesProofs(assignments, config) ? config["proof-power"] : 0, diskGib: config["proof-disk"] },
 		dataDir: join(config.dir, DATA_DIR),
 		onMeasure: () => log("benchmarking worker and thread counts; this may take a minute or two"),
 	});
-	const why = wantsOneThread && reason === THREADS_DO_NOT_HELP ? "--threads is 1" : reason;
-	log(`using ${plural(workers, "worker")} with ${plural(threads, "thread")}${workers > 1 ? " each" : ""}: ${why}`);
+	log(`using ${plural(workers, "worker")} with ${plural(threads, "thread")}${workers > 1 ? " each" : ""}: ${reason}`);
 	return { ...config, workers, threads };
 }
 

@@ -6,11 +6,13 @@ import { expect, it, onTestFinished } from "vitest";
 import { withCores } from "../../../src/cli/work/cores.ts";
 
 const LINE = "PRP=N/A,1,2,10000019,-1\n";
+const LONG = "Test=20996011\n";
 
 it.each([
 	{ name: "one line", list: LINE, primenet: false, workers: 1, threads: 2 },
 	{ name: "one line and PrimeNet", list: LINE, primenet: true, workers: 2, threads: 1 },
 	{ name: "one line and --threads 1", list: LINE, primenet: false, given: ["threads"], workers: 2, threads: 1 },
+	{ name: "a long test and --threads 1", list: LONG, primenet: false, given: ["threads"], workers: 2, threads: 1 },
 	{ name: "an empty list", list: "", primenet: false, workers: 2, threads: 1 },
 ])("divides two cores for $name", async ({ list, primenet, given, workers, threads }) => {
 	const dir = mkdtempSync(join(tmpdir(), "gimps-node-"));
