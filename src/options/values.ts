@@ -69,7 +69,7 @@ export const share = decimal(0, 1, "a number from 0 to 1");
 const secondCount = decimal(0.05, 86_400, "a number of seconds from 0.05 to 86400");
 /** Parses a number of seconds. Returns milliseconds. */
 export const seconds = parser(secondCount.type, (given) => secondCount(given) * 1_000);
-export const secondsOrZero = parser(seconds.type, (given) => (given === 0 || given === "0" ? 0 : seconds(given)));
+export const secondsOrZero = parser(seconds.type, (given) => ([0, 0n, "0"].includes(given as 0) ? 0 : seconds(given)));
 
 /** Creates a case-insensitive parser that accepts one of `words`. */
 export function oneOf<T extends string>(words: readonly T[]): Parser<T> {

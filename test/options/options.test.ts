@@ -332,3 +332,7 @@ test.for(["a", "a-", "1", '\\"', ", "])("refuses a config file that repeats %j f
 	const config = configFile(`{"${part.repeat(1_000_000 / part.length)}`);
 	expect(() => readConfig(NODE_OPTIONS, { config }, {})).toThrow("not valid JSON");
 });
+
+test.each([0, 0n, "0"])("accepts %o as --generate-every, as the library passes it", (zero) => {
+	expect(NODE_OPTIONS["generate-every"].read(zero)).toBe(0);
+});
