@@ -17,7 +17,7 @@ const BENCH_OPTIONS = optionGroup("Bench:", {
 		fallback: BENCH_EXPONENTS.join(","),
 		read: parseExponents,
 	},
-	threads: { ...SHARED_OPTIONS.threads, help: "threads per squaring" },
+	threads: { ...SHARED_OPTIONS.threads, help: "maximum threads per squaring" },
 	kernel: SHARED_OPTIONS.kernel,
 });
 

@@ -55,7 +55,7 @@ const CLASS_OPTIONS = optionGroup("Class:", {
 		...CLUSTER_OPTIONS["public-url"],
 		help: "public URL of the exercise page, if it has a DNS name or is behind a proxy; the join command uses the same host",
 	},
-	"base-port": { ...CLUSTER_OPTIONS["base-port"], fallback: "7001" },
+	"base-port": { ...CLUSTER_OPTIONS["base-port"], help: "port and id of the first node", fallback: "7001" },
 	"data-dir": {
 		help: "folder for logs and results; with --join: for the token that identifies you to the class",
 		fallback: "gimps-class",

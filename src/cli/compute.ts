@@ -37,7 +37,7 @@ import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 
 const DATA_DIR_OPTION = { ...SHARED_OPTIONS["data-dir"], help: "folder for save files" };
 
-const JSON_OPTION = switchOption("print only the result, as one JSON line, without progress");
+const JSON_OPTION = switchOption("print only the result, as one JSON line");
 
 /**
  * Runs a task and prints its result. `json` suppresses all other output. `subject` names the task in messages, such as
@@ -100,7 +100,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	describe: "Test whether 2^EXPONENT - 1 is prime",
 	builder: (yargs) => withExponent(yargs),
 	examples: [
-		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it; run the command again to resume"],
+		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves, and rerunning resumes"],
 		["$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof"],
 		["$0 test 57885161 --iterations 1000 --json", "an interim residue, to compare with other programs"],
 	],
@@ -193,7 +193,7 @@ const FACTOR_OPTIONS = {
 			read: integer(0, limits.MAX_B2),
 		},
 		memory: SHARED_OPTIONS.memory,
-		threads: { ...SHARED_OPTIONS.threads, help: "threads to use for P-1" },
+		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads for P-1" },
 		nice: SHARED_OPTIONS.nice,
 	}),
 	"data-dir": DATA_DIR_OPTION,
@@ -206,10 +206,7 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	examples: [
 		["$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one"],
 		["$0 factor 1000003", "search as far as is worthwhile: a factor makes the test unnecessary"],
-		[
-			"$0 factor 1000003 --b1 20000 --b2 500000",
-			"both stages of P-1; Ctrl-C saves them; run the command again to resume",
-		],
+		["$0 factor 1000003 --b1 20000 --b2 500000", "both stages of P-1; Ctrl-C saves, and rerunning resumes"],
 	],
 	handler: async (config, argv) => {
 		const exponent = config.b1 === null ? parseExponent(argv.exponent) : parseTestableExponent(argv.exponent);
@@ -277,7 +274,7 @@ const CERTIFY_OPTIONS = {
 			read: path,
 		},
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
-		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
+		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 	}),
 	"data-dir": DATA_DIR_OPTION,
 };
@@ -312,7 +309,7 @@ function parseAid(text: string): string {
 
 const VERIFY_OPTIONS = {
 	...optionGroup("Verify:", {
-		threads: { ...SHARED_OPTIONS.threads, help: "threads to use" },
+		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 		nice: SHARED_OPTIONS.nice,
 	}),
 	"data-dir": DATA_DIR_OPTION,

@@ -40,7 +40,7 @@ const JUDGE_OPTIONS = {
 			fallback: "6",
 			read: parseLevel,
 		},
-		check: { help: "run a single check, by its name in the report, such as redials", read: parseCheck },
+		check: { help: "instead of --level, run one check, by its name in the report, such as redials", read: parseCheck },
 		"start-within": {
 			help: "seconds to wait for the node to listen on its port",
 			fallback: "100",
@@ -113,7 +113,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			.option("json", switchOption("print the report as one JSON object"))
 			.option(
 				"network",
-				switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"),
+				switchOption("test 25 copies as a network (levels 8 to 11); ignores --level, --check and the timing options"),
 			)
 			.usage(
 				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked against the rules of the exercise. They are not sandboxed: they run with your permissions.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",

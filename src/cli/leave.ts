@@ -21,7 +21,7 @@ import {
 
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
-	describe: "Stop a node once its tests in progress have finished",
+	describe: "Stop a node in a shared search once its tests have finished",
 	builder: (yargs) => yargs.option("undo", switchOption("cancel leave and accept new tests again")),
 	examples: [["$0 leave", "for the node that was started in this folder"]],
 	handler: async (config, { undo }) => {
@@ -32,7 +32,7 @@ export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 
 export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "drop <exponent>",
-	describe: "Cancel a node's test and release its reservation",
+	describe: "Cancel a test in a shared search and release its reservation",
 	builder: (yargs) =>
 		yargs
 			.positional("exponent", {

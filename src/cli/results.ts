@@ -32,10 +32,10 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	},
 	node: {
 		...LOCAL_NODE_OPTIONS.node,
-		help: "select a node in that folder by port, --id or job number; default: 5001, or all if that is missing or there are jobs",
+		help: "select the subfolder node-N, or a running node by port or id; default: 5001, or all if that is missing or there are jobs",
 	},
-	port: { ...NODE_OPTIONS.port, help: "select the node by its port" },
-	id: { ...NODE_OPTIONS.id, help: "select the node by its id" },
+	port: { ...NODE_OPTIONS.port, help: "same as --node" },
+	id: { ...NODE_OPTIONS.id, help: "same as --node" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
 	all: flagOption(

@@ -26,7 +26,7 @@ export interface TableOptions {
 	readonly quiet?: Flag | undefined;
 	/** with `join`: relay for nodes that cannot reach each other; default: on in the public network, unless `quiet` is set */
 	readonly relay?: Flag | null | undefined;
-	/** how many peers to connect to over TCP; other peers can connect as well; default: 8 */
+	/** target number of outgoing TCP connections; default: 8 */
 	readonly links?: number | string | undefined;
 	/** name to publish with the results; without it, the node is shown as a name such as Euler, or with `join` or `lan` as its host name */
 	readonly name?: number | string | null | undefined;
@@ -48,11 +48,11 @@ export interface TableOptions {
 	readonly httpNoPassword?: Flag | undefined;
 	/** HTTP addresses of other nodes to show on the dashboard */
 	readonly httpPeers?: List<number | string> | undefined;
-	/** port on which browsers on your network can join as nodes; default: off */
+	/** without a network key: port on which browsers on your network can join as nodes; default: off */
 	readonly visitors?: number | string | null | undefined;
 	/** public URL of the `visitors` page, if it has a DNS name or a proxy */
 	readonly publicUrl?: string | URL | null | undefined;
-	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
+	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, memory and disk */
 	readonly cores?: number | string | null | undefined;
 	/** also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card */
 	readonly program?: List<string> | undefined;
@@ -66,9 +66,9 @@ export interface TableOptions {
 	readonly pauseOnBattery?: Flag | undefined;
 	/** pause while one of these programs is running, as in "blender,game.exe" */
 	readonly pauseWhile?: List<number | string> | undefined;
-	/** compute processes; all: one per logical core; 0: the node does not search; default: 1 */
+	/** processes that search; all: one per logical core; 0: no search, except with `program`; default: 1 */
 	readonly workers?: number | string | undefined;
-	/** threads per test; default: 1 */
+	/** maximum threads per test; default: 1 */
 	readonly threads?: number | string | undefined;
 	/** squaring kernel to use: auto, native, native-512, native-256, wasm-fma-256, wasm-fma-128, wasm-128; default: auto */
 	readonly kernel?: EitherCase<"auto" | "native" | "native-512" | "native-256" | "wasm-fma-256" | "wasm-fma-128" | "wasm-128"> | undefined;
@@ -84,13 +84,13 @@ export interface TableOptions {
 	readonly from?: number | string | undefined;
 	/** highest exponent to search; default: no limit */
 	readonly to?: number | string | null | undefined;
-	/** test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll; default: auto */
+	/** preferred test: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll; default: auto */
 	readonly kind?: EitherCase<"auto" | "ll" | "prp"> | undefined;
 	/** shared search: build a proof for PRP tests longer than this many seconds; default: 60 */
 	readonly proveAbove?: number | string | undefined;
 	/** disk space for stored proofs, in GiB; each proof in progress may use the same amount; default: 10 */
 	readonly proofDisk?: number | string | undefined;
-	/** fraction of tests that the network double-checks at random, from 0 to 1; default: 0.05 */
+	/** shared search: approximate fraction of tests to double-check, from 0 to 1; default: 0.05 */
 	readonly doubleCheck?: number | string | undefined;
 	/** exit when every exponent up to `to` has a result, after waiting for peers: up to a minute for results, and six hours for proofs; default: false */
 	readonly exitWhenDone?: Flag | undefined;

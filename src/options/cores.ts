@@ -4,7 +4,7 @@ import { UsageError } from "./reading.ts";
 import { parser, workerCount } from "./values.ts";
 
 export const CORES_OPTION = {
-	help: "cores to use, or all; chooses --workers and --threads to suit the exponents, the memory and the disk",
+	help: "cores to use, or all; chooses --workers and --threads to suit the exponents, memory and disk",
 	read: parser("number | string", (given): number | "all" => (given === "all" ? given : workerCount(1)(given))),
 };
 
