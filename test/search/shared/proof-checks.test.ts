@@ -248,6 +248,42 @@ describe("a proof", () => {
 		},
 	);
 
+	it("of a low power is checked by an idle node, although a departed key still reserves its exponent", () => {
+		const node = new Checker({ ...SLOW, from: A, to: A, searches: false });
+		node.author("cancelled").publish([A, "A", 500]);
+		node.offer(node.author("heir"), A, { power: 3 });
+		node.search();
+		node.pass(2 * SECOND);
+		expect(node.checks).toEqual([A]);
+		node.judge("holds");
+		node.pass(2 * SECOND);
+		expect(node.events("range-settled")).toHaveLength(1);
+	});
+
+	it.for([
+		["a newcomer's result in the range", { from: A, to: null }, false, [A]],
+		["a newcomer's result below the range", { from: A + 1, to: null }, false, []],
+		["a trusted key's result", { from: A, to: null }, true, []],
+		["a trusted key's result that needs a double check", { from: A, to: null, doubleCheck: 1 }, true, [A]],
+	] as const)("of a low power is checked only in place of a test: %s", ([, options, isTrusted, checks]) => {
+		const node = new Checker({ ...SLOW, ...options, searches: false });
+		node.offer(isTrusted ? node.trusted("ann") : node.author("ann"), A, { power: 3 });
+		node.pass(MINUTE);
+		expect(node.checks).toEqual(checks);
+	});
+
+	it.for([
+		[4, []],
+		[5, [PRIME]],
+	] as const)("of a prime with power %i makes a node without workers check %j", ([power, checks]) => {
+		const node = new Checker({ ...SLOW, workers: 0, relayedProofBytes: 1e9 });
+		node.offer(node.author("ann"), PRIME, { power });
+		node.pass(2 * SECOND);
+		node.feed({ type: "proof-kept", exponent: PRIME, outcome: "kept" });
+		node.pass(MINUTE);
+		expect(node.of("check-proof").flatMap(({ exponent, isHashOnly }) => (isHashOnly ? [] : exponent))).toEqual(checks);
+	});
+
 	it("is checked after a restart, once the node has had partners for 3 s, from where its download had ended", () => {
 		const node = new Checker(QUICK);
 		const [wanted, settled] = [A, B].map((exponent) => node.offer(node.trusted("ann"), exponent)) as [string, string];
