@@ -21,16 +21,16 @@ import type { ComputeSettings, Order, Report } from "./messages.ts";
  * Linux, raising the priority again normally needs root.
  */
 const GRACE_SECONDS = 1_800;
-/** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */
-const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTERM", "SIGINT", "SIGHUP"];
+/** A terminal, a service manager or Slurm sends these to all processes of the program, even one that is starting. */
+const STOP_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGTERM", "SIGINT", "SIGHUP"];
 
 /** How a process ended. */
 export interface ProcessEnd {
 	/**
-	 * "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or was ended from
-	 * outside.
+	 * "not-started": it failed before it ran our code. "crashed": it failed on its own. "killed": a user or Linux's
+	 * out-of-memory killer sent SIGKILL. "stopped": it was asked to stop.
 	 */
-	readonly cause: "not-started" | "crashed" | "stopped";
+	readonly cause: "not-started" | "crashed" | "killed" | "stopped";
 	/** The exit code, the signal or why the fork failed, for messages. */
 	readonly reason: string;
 }
@@ -91,8 +91,8 @@ export class ComputeProcess {
 		});
 		child.on("exit", (code, signal) => {
 			const reason = signal ?? `exit code ${code}`;
-			const isCrash = code !== 0 && !EXTERNAL_SIGNALS.includes(signal);
-			if (hasStarted) resolve({ cause: isCrash ? "crashed" : "stopped", reason });
+			if (STOP_SIGNALS.includes(signal) || (hasStarted && code === 0)) resolve({ cause: "stopped", reason });
+			else if (hasStarted) resolve({ cause: signal === "SIGKILL" ? "killed" : "crashed", reason });
 			else resolve({ cause: "not-started", reason: earlyLines.find((line) => /error/i.test(line)) ?? reason });
 		});
 	}

@@ -2,10 +2,12 @@
 // killed or crash.
 import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { setImmediate } from "node:timers/promises";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import {
 	type Engine,
@@ -265,6 +267,34 @@ describe("the pool", () => {
 		expect(killed).toBe(true);
 		expect(log.join()).toContain("died");
 	});
+
+	it.for([
+		["is starting", "close"],
+		["is testing", "close"],
+		["is testing", "abort"],
+		["is testing", "continue"],
+	] as const)(
+		"logs the end of a stopped process only if its job goes on: it %s, and the parent will %s",
+		async ([state, next]) => {
+			vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
+			onTestFinished(() => void vi.useRealTimers());
+			const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
+			const stop = new AbortController();
+			const { promise: progress, resolve: onProgress } = Promise.withResolvers<TestProgress>();
+			const started = children.length;
+			const options = { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress };
+			pool.test(LONG_RUN.exponent, options).catch(() => {});
+			while (children.length === started) await setImmediate();
+			if (state === "is testing") await progress;
+			children.at(-1)!.kill("SIGTERM");
+			await once(children.at(-1)!, "exit");
+			await setImmediate();
+			if (next === "close") await pool.close();
+			if (next === "abort") stop.abort();
+			vi.advanceTimersByTime(60_000);
+			expect(log).toEqual(next === "continue" ? ["a compute process died (exit code 0) while testing M1001467"] : []);
+		},
+	);
 
 	it("continues a test whose process dies repeatedly, as long as each one makes progress", async () => {
 		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0, saveBytesPerDay: 1e15 });
