@@ -39,8 +39,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"other machines cannot connect, because of `--host`, `--http-host` or `--advertise`; `hint` gives the remedy",
 	"proxy-misconfigured":
 		"a browser was refused at the visitor page, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
-	"wrong-password":
-		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all after a burst of 20",
+	"wrong-password": "a request had a wrong [password](http.md#access); logged at most once a minute for each address",
 	"table-missed": "only with `--join`",
 	"folder-away":
 		"the data folder was deleted or its disk is unavailable. The node suspends writes, and resumes if the folder comes back in time",
@@ -69,16 +68,16 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"proof-deleted": "`foreign` is true for another member's proof, and `checked` if the result had been double-checked",
 	"proofs-over-limit": "the node [keeps them](../hunting/graphics-cards.md#disk-and-results)",
 	"program-paused":
-		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
+		"a `--program` [is paused after failures](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
 	"processor-behind": "factoring or proof verification cannot keep up with a `program`; logged at most once a day",
 	"log-withheld":
-		"a rate-limited kind of line occurred over 100 times in a minute (400 about links and peers; [`gossip`](../running/monitoring.md#follow-a-prime) has its own limit)",
+		"some kinds of line are limited to 100 a minute (400 for links and peers; [`gossip`](../running/monitoring.md#follow-a-prime) has its own limit)",
 	"log-lost": "for a slow reader, the node buffers 8 MiB before dropping lines",
 	"routines-chosen":
 		"the `--respond` file defines routines. `send_pings_to_everyone` and `evict_stale_peers` say whether the routine in use comes from the `file` or the `node`, and `reason` explains why a routine in the file is not used",
 	"respond-reloaded": "the `--respond` file, or one that it imports, was saved, and the node now uses its new version",
 	gossip:
-		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` (null for the node's own) sent it with this `ttl`, and `sent_to` lists the recipients",
+		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` (null if this node created it) sent it with this `ttl`, and `sent_to` lists the recipients",
 	summary:
 		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
 	searching:
@@ -88,7 +87,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"peer-missed":
 		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
 	"prime-found":
-		"this node found a prime that no peer had announced. Here, in `prime confirmed` and in `gossip`, `gap_below` is the largest exponent if this prime came after it",
+		"this node found a prime that no peer had announced. If a larger prime is already known, `gap_below` is its exponent, as in `prime confirmed` and `gossip`",
 	"prime-confirmed":
 		"this node confirmed another node's prime by testing it or verifying its proof; `finder` is null if it does not know who found it",
 	"finder-settled": "several nodes claim the same discovery; `originator` is credited from now on",
@@ -104,7 +103,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"prime-proved":
 		"the Lucas-Lehmer test is still to come ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"second-run-agrees": "follows `prime proved`",
-	"range-settled": "the node has also done its final double checks. Without workers, `from` is at least 4,096",
+	"range-settled":
+		"the node has also done its final double checks. On a node without workers, `from` is at least 4,096",
 	"residue-confirmed": "a test on this node produced the same residue as in an imported list (`gimps-node known`)",
 	"results-republished": "after a fork, the node republished `results` from its previous `key`",
 	kernels: "the squaring kernels in use, and why faster ones are not",
