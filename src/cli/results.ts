@@ -32,7 +32,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	},
 	node: {
 		...LOCAL_NODE_OPTIONS.node,
-		help: "select the subfolder node-N, or a running node by port or id; default: 5001, or all if that is missing or there are jobs",
+		help: "the N of a subfolder node-N, or a running node's port or id; default: node-5001, or all nodes if it is missing or any ran under Slurm",
 	},
 	port: { ...NODE_OPTIONS.port, help: "same as --node" },
 	id: { ...NODE_OPTIONS.id, help: "same as --node" },

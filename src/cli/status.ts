@@ -39,7 +39,7 @@ const WATCH_INTERVAL_MS = 2_000;
 
 const STATUS_OPTIONS = optionGroup("Status:", {
 	http: {
-		help: "HTTP port or address of a node or a dashboard, to ask instead of the nodes in the data folder",
+		help: "HTTP port or address of a node or a dashboard, to ask instead of the nodes in the data folder; the default is tried if none is running",
 		fallback: "8080",
 		read: httpRoot,
 	},

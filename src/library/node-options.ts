@@ -56,11 +56,11 @@ export interface TableOptions {
 	readonly cores?: number | string | null | undefined;
 	/** also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card */
 	readonly program?: List<string> | undefined;
-	/** seconds without progress before a `program` is stopped; default: 120 or more */
+	/** seconds without progress before a `program` is stopped; default: 120, more for large tests */
 	readonly programTimeout?: number | string | null | undefined;
 	/** work only at these local times, as in 22-6 or 18:30-07:00,sat-sun */
 	readonly hours?: string | null | undefined;
-	/** pause while the load from other programs exceeds this value */
+	/** pause while the load from other programs exceeds this many logical cores */
 	readonly pauseWhenBusy?: number | string | null | undefined;
 	/** pause while the machine is on battery power; default: false */
 	readonly pauseOnBattery?: Flag | undefined;
@@ -92,7 +92,7 @@ export interface TableOptions {
 	readonly proofDisk?: number | string | undefined;
 	/** shared search: approximate fraction of tests to double-check, from 0 to 1; default: 0.05 */
 	readonly doubleCheck?: number | string | undefined;
-	/** exit when every exponent up to `to` has a result, after waiting for peers: up to a minute for results, and six hours for proofs; default: false */
+	/** exit when every exponent up to `to` has a result; first give peers up to a minute to fetch results, and six hours for proofs; default: false */
 	readonly exitWhenDone?: Flag | undefined;
 	/** seconds between searches for a prime; default: 10, or 0 with `exitWhenDone` */
 	readonly generateEvery?: number | string | null | undefined;
@@ -102,7 +102,7 @@ export interface TableOptions {
 	readonly evictEvery?: number | string | undefined;
 	/** seconds without a message after which a peer is evicted; default: 10 */
 	readonly staleAfter?: number | string | undefined;
-	/** how many times this node's PRIMEs may be forwarded; above 3, set it on every node; default: 2 */
+	/** how many times this node's PRIMEs may be forwarded; a value above 3 must be set on every node; default: 2 */
 	readonly primeTtl?: number | string | undefined;
 	/** key file from gimps-node key; only nodes with the same key can connect */
 	readonly networkKey?: string | URL | null | undefined;
@@ -112,9 +112,9 @@ export interface TableOptions {
 	readonly maxLinks?: number | string | undefined;
 	/** accept many `visitors` from one public address or network; default: false */
 	readonly remoteRoom?: Flag | undefined;
-	/** longest line accepted from a peer, in KiB; default: 64 */
+	/** maximum KiB per line from a peer; default: 64 */
 	readonly maxLineKib?: number | string | undefined;
-	/** maximum data queued for one peer, in KiB; default: 1024 */
+	/** maximum KiB queued per peer; default: 1024 */
 	readonly maxQueueKib?: number | string | undefined;
 	/** folder for the node's key, results and save files; default: gimps-data */
 	readonly dataDir?: string | URL | undefined;

@@ -9,7 +9,7 @@ export const PAUSE_OPTIONS = {
 		read: parser("string", parseHours),
 	},
 	"pause-when-busy": {
-		help: "pause while the load from other programs exceeds this value",
+		help: "pause while the load from other programs exceeds this many logical cores",
 		read: decimal(0.1, 1_000, "a number from 0.1 to 1000"),
 	},
 	"pause-on-battery": flagOption("pause while the machine is on battery power"),

@@ -47,7 +47,7 @@ const INVITE_OPTIONS = optionGroup("Club:", {
 	},
 	"dht-bootstrap": {
 		...NODE_OPTIONS["dht-bootstrap"],
-		help: "HOST:PORT of gimps-node dht; default: the public DHT, or without --peers an existing club's setting",
+		help: "HOST:PORT of gimps-node dht; default: the public DHT; an existing club keeps its setting unless you pass --peers",
 	},
 	"data-dir": {
 		...NODE_OPTIONS["data-dir"],

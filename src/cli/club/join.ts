@@ -29,7 +29,9 @@ const JOIN_OPTIONS = {
 			help: "job number on a compute cluster; the node gets the folder node-N, the name job-N and a free port",
 			read: integer(0, Number.MAX_SAFE_INTEGER),
 		},
-		"stay-after-leave": flagOption("after leave, idle instead of exiting, even after a restart; for pods"),
+		"stay-after-leave": flagOption(
+			"after gimps-node leave, stay idle instead of exiting, even after a restart; for Kubernetes",
+		),
 	}),
 };
 

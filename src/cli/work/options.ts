@@ -40,7 +40,7 @@ export const WORK_OPTIONS = {
 			read: integer(3, MAX_FACTORED_EXPONENT),
 		},
 		workpref: {
-			help: "type of work to fetch, such as 150 (first-time PRP tests), 151 (double checks), 153 (100-million-digit numbers), 160 (cofactors) or 4 (P-1)",
+			help: "with --primenet: type of work to fetch, such as 150 (first-time PRP tests), 151 (double checks), 153 (100-million-digit numbers), 160 (cofactors) or 4 (P-1)",
 			read: parseWorkPreference,
 		},
 	}),
