@@ -82,7 +82,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const whyOneThread = wantsOneThread ? "--threads is 1" : "extra threads would not speed up this work";
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
 		if (exponent >= MIN_THREADED_EXPONENT && assignments < cores && assignments <= byMemory) {
-			return { ...possibleDivisions(cores, assignments).at(-1)!, reason: FEW_ASSIGNMENTS };
+			return { ...possibleDivisions(cores, assignments).at(-1), reason: FEW_ASSIGNMENTS };
 		}
 		const whyNoThreads = cores === 1 ? "only one core is available" : whyOneThread;
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;

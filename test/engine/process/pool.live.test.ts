@@ -286,8 +286,8 @@ describe("the pool", () => {
 			pool.test(LONG_RUN.exponent, options).catch(() => {});
 			while (children.length === started) await setImmediate();
 			if (state === "is testing") await progress;
-			children.at(-1)!.kill("SIGTERM");
-			await once(children.at(-1)!, "exit");
+			children.at(-1).kill("SIGTERM");
+			await once(children.at(-1), "exit");
 			await setImmediate();
 			if (next === "close") await pool.close();
 			if (next === "abort") stop.abort();
