@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -24,7 +24,9 @@ it.each([
 	{ maxBytes: 300, free: 0, kept: [13, 17, 19], logged: [11, 29] },
 	{ maxBytes: 300, free: 0, isBrief: true, kept: [11, 13, 17, 19], logged: [29, "proofs-over-limit"] },
 	{ maxBytes: 700, free: -500, isBrief: true, kept: [11, 13, 17, 19, 29], logged: [] },
-])("keeps $kept with a limit of $maxBytes and $free bytes free", async ({ maxBytes, free, isBrief, kept, logged }) => {
+	{ maxBytes: 100, free: 1e6, primes: [17, 29], kept: [11, 19], logged: [13, "proofs-over-limit"] },
+])("keeps $kept with a limit of $maxBytes and $free bytes free, and logs $logged", async (row) => {
+	const { maxBytes, free, isBrief, primes = [], kept, logged } = row;
 	const folder = mkdtempSync(join(tmpdir(), "gimps-prune-"));
 	onTestFinished(() => rmSync(folder, { recursive: true }));
 	for (const [exponent, markers] of Object.entries(MARKERS)) {
@@ -34,6 +36,8 @@ it.each([
 		}
 		utimesSync(join(folder, `${exponent}.proof`), Number(exponent), Number(exponent));
 	}
+	mkdirSync(join(folder, "primes"));
+	for (const exponent of primes) writeFileSync(join(folder, "primes", `M${exponent}.proof`), "");
 	const events: unknown[] = [];
 	const emit = (name: string, fields: object): void => void events.push("exponent" in fields ? fields.exponent : name);
 	const isChecked = (exponent: number): boolean => exponent === CHECKED;
@@ -50,6 +54,6 @@ it.each([
 		},
 		async () => free,
 	);
-	expect(new Set(readdirSync(folder).map((name) => Number.parseInt(name)))).toEqual(new Set(kept));
+	expect(new Set(readdirSync(folder).flatMap((name) => Number.parseInt(name) || []))).toEqual(new Set(kept));
 	expect(events).toEqual(logged);
 });
