@@ -87,6 +87,24 @@ it("does not warn until the first dial to a remembered peer has failed", async (
 	expect(firstWarning).toContain("could not reach the remembered peer");
 });
 
+it.for([
+	["always-on", [], /^$/],
+	["searching", testOf(4_253), /^No peer is connected/],
+] as const)(
+	"warns a club's member that the others dial of being alone only if it searches: %s",
+	async ([, args, text]) => {
+		const key = keyArgs(1);
+		const node = await bed.node([...key, ...args]);
+		const job = await bed.node([...key, ...testOf(4_423), "--peers", String(node.port)]);
+		await until("it has the job's result", async () => (await node.state()).search.standing.length > 1);
+		await job.end("SIGTERM");
+		await until("it has failed to reach the job", async () =>
+			(await node.state()).addresses!.some(({ state }) => state === "failed"),
+		);
+		expect(await warningsOf(node)).toMatch(text);
+	},
+);
+
 it("names a host with another network key", async () => {
 	const other = await bed.node(keyArgs(1));
 	const node = await bed.node([...keyArgs(2), "--peers", String(other.port)]);
