@@ -103,7 +103,13 @@ export class Prover {
 		const audit = new ResidueAudit(this.#exponent, this.#openStore(lastIteration), lastIteration, this.#context);
 		try {
 			await removeBegunProof(this.#unverifiedPath);
-			return await audit.run(saved ?? saveBeforeAudit(this.#exponent), saves);
+			const audited = await audit.run(saved ?? saveBeforeAudit(this.#exponent), saves);
+			const { iteration } = audited.state.current;
+			// A test that is interrupted before its first save resumes this way too, although nothing has gone wrong.
+			if (saved !== undefined || iteration < lastIteration) {
+				this.#log(`its stored residues are right up to iteration ${iteration} of ${this.#exponent}`);
+			}
+			return audited;
 		} catch (error) {
 			throw isSystemError(error) ? new EngineError(`cannot check the stored residues: ${error.message}`) : error;
 		}

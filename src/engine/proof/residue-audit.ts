@@ -63,8 +63,6 @@ export class ResidueAudit {
 			const refusal = await explainIfRefused(store.write(save));
 			if (refusal !== undefined) onWarning(`M${this.#exponent}: cannot save: ${refusal}`, "save-failed");
 		}
-		const { iteration } = save.state.current;
-		onWarning(`M${this.#exponent}: its stored residues are right up to iteration ${iteration} of ${this.#exponent}`);
 		return save;
 	}
 

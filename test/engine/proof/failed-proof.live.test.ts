@@ -125,6 +125,14 @@ it("a test that has lost its saves continues from its stored residues", async ()
 	await rm(join(dataDir, "tests", `M${EXPONENT}-prp.save`));
 	await expectPrimeWithProof(await runTest());
 	expect(squarings).toBeLessThan(EXPONENT / 4);
+	expect(log).toEqual([]);
+});
+
+it("a test without saves warns if its stored residues are wrong", async () => {
+	await leaveTest({ errorAt: POINTS[13]! + 5 });
+	await rm(join(dataDir, "tests", `M${EXPONENT}-prp.save`));
+	await expectPrimeWithProof(await runTest());
+	expect(log.at(-1)).toContain(`right up to iteration ${POINTS[14]} of`);
 });
 
 it("after a failed proof, not even a request without a proof gets the wrong result", async () => {
