@@ -82,6 +82,16 @@ it("lists this node's begun tests, and the reservations of others with their exp
 });
 
 it.each([
+	["another member has taken it over", [{ exponent: 11, member: "Cy", activity: "working" }], {}],
+	["this node is testing it", [], { testing: [{ ...TEST, exponent: 11 }] }],
+	["this node is checking its proof", [], { proof_checks: [{ ...TEST, exponent: 11 }] }],
+])("does not advise taking over a silent member's test if %s", (_, others, search) => {
+	const reservations = [{ exponent: 11, member: "Bob", activity: "silent" }, ...others];
+	expect(overview({ club: { reservations } }, search).reserved.notes).toEqual([]);
+});
+
+it.each([
+	["not measured yet", overview({ club: {} }, { left: 1, testing: [], proof_checks: [TEST] })],
 	["the range is done", overview({ club: { ends: NOW } }, { left: 0 })],
 	["about 1 Jan 2027, 13:00", overview({ club: { ends: NOW + 3_600 } }, { left: 1 })],
 	[

@@ -89,7 +89,7 @@ function describeEnd({ club, search }: ShownState, now: number | null): string {
 			({ machines, other_range: range }) => range === null && machines.some(({ activity }) => activity === wanted),
 		);
 	if (club.ends === null) {
-		if (hasMemberThatIs("working")) return "not measured yet";
+		if (hasMemberThatIs("working") || search.proof_checks.length > 0) return "not measured yet";
 		// A leaving member still finishes its tests.
 		return hasMemberThatIs("leaving") ? "unknown: no member takes new work" : "unknown: nobody is working on it";
 	}
@@ -140,8 +140,12 @@ export function reservationTable({ club, search }: ShownState): OverviewTable {
 	const { reservations = [], reservations_omitted: omitted = 0 } = club ?? {};
 	const shown = reservations.slice(0, MAX_RESERVATION_ROWS);
 	const place = search.workers > 0 ? "here" : "on a machine with workers";
+	const working = reservations.filter(({ activity }) => activity === "working");
+	const inProgress = new Set([...search.testing, ...search.proof_checks, ...working].map(({ exponent }) => exponent));
 	// Don't suggest --take-over for a silent cluster job, which may only be waiting in its scheduler's queue.
-	const abandoned = reservations.find(({ activity, member }) => activity === "silent" && !JOB_NAME.test(member));
+	const abandoned = reservations.find(
+		({ activity, exponent, member }) => activity === "silent" && !JOB_NAME.test(member) && !inProgress.has(exponent),
+	);
 	return {
 		title: "Reserved by others",
 		columns: ["Number", "Member", "Last reported", "Expires"],
