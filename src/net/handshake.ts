@@ -60,11 +60,11 @@ const REASONS: Readonly<Record<string, string>> = {
 	ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER: OTHER_KEY,
 	"ERR_SSL_SSL/TLS_ALERT_ILLEGAL_PARAMETER": OTHER_KEY,
 	ERR_SSL_WRONG_VERSION_NUMBER: PEER_HAS_NO_KEY,
-	// A browser or a monitor on the wrong port is not a node of another network.
-	ERR_SSL_HTTP_REQUEST: "HTTP request",
 	ERR_SSL_PACKET_LENGTH_TOO_LONG: PEER_HAS_NO_KEY,
-	ERR_SSL_NO_SHARED_CIPHER: PEER_HAS_NO_KEY,
-	ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM: PEER_HAS_NO_KEY,
+	// A browser or a monitor on the wrong port is not a node of another network. Only such clients ask for a certificate.
+	ERR_SSL_HTTP_REQUEST: "HTTP request",
+	ERR_SSL_NO_SHARED_CIPHER: "TLS without a key",
+	ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM: "TLS without a key",
 	ECONNRESET: HUNG_UP,
 };
 

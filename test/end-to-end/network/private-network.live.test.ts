@@ -40,10 +40,13 @@ test("nodes with the key find each other; for others both ends log one line, and
 	expect(other.log.filter(({ msg, level }) => msg === "dial failed" && level === "info")).toHaveLength(1);
 });
 
-test("an HTTP request to the peer port is refused without a warning", async () => {
+test.for([
+	["http", "HTTP request"],
+	["https", "TLS without a key"],
+])("an %s request to the peer port is refused without a warning", async ([scheme, reason]) => {
 	const node = await bed.node(["--network-key", newKey(bed.folder(), "ours.key"), "--log-level", "debug"]);
-	await expect(fetch(`http://127.0.0.1:${node.port}/`)).rejects.toThrow();
-	await node.logged("connection refused", { host: "127.0.0.1", reason: "HTTP request" });
+	await expect(fetch(`${scheme}://127.0.0.1:${node.port}/`)).rejects.toThrow();
+	await node.logged("connection refused", { host: "127.0.0.1", reason });
 	expect(node.log.filter(({ level }) => level === "warn")).toEqual([]);
 });
 
