@@ -282,6 +282,8 @@ function shareWithoutFactor(exponent: number): number {
  */
 function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block & { readonly isOpen: boolean })[] {
 	if (chunk === undefined) return [{ start, end, isOpen: true }];
+	// An exponent with a small factor never gets a result, so until it is checked it would make a finished block a gap.
+	if (chunk.resolvedCount > 0) chunk.trySmallFactors({ start, end });
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {

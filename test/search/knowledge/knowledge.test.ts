@@ -1,6 +1,7 @@
 /** @module-tag rounds */
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../../src/search/exponents.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { PackedRecords } from "../../../src/search/knowledge/table.ts";
@@ -266,9 +267,20 @@ describe("Knowledge", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
 		knowledge.add(1, { kind: "LL", exponent: 136_279_841, res64: RESIDUES[0], shift: 0 });
-		expect(knowledge.gaps(5)).toEqual([{ start: 0, end: 136_279_824 }]);
+		// The prime exponents between this gap and the record all give small factors.
+		expect(knowledge.gaps(5)).toEqual([{ start: 0, end: 136_279_712 }]);
 		expect(knowledge.state(136_279_841)).toBe("prime");
 		expect(knowledge.frontier).toBe(3);
+	});
+
+	it("shows no gap in a finished range far above the frontier", () => {
+		const knowledge = new Knowledge({ from: 4_096 });
+		knowledge.setTrusted(1, true);
+		const finished = blockOf(21_000).start;
+		for (const exponent of primesBetween(finished, 24_500).filter((each) => !failsQuickCheck(each))) {
+			knowledge.add(1, { kind: "LL", exponent, res64: RESIDUES[2], shift: 0 });
+		}
+		expect(knowledge.gaps(5)).toEqual([{ start: 4_096, end: finished }]);
 	});
 
 	it("stores the records of many exponents in 64 MB per million", { tags: "long" }, () => {
