@@ -64,8 +64,9 @@ export class SmallDisk {
 		this.#run(`mount --bind ${this.folder} ${this.folder} && mount -o remount,bind,ro ${this.folder}`);
 	}
 
+	/** The unmount is lazy, because a node may be reading a file through the read-only mount. */
 	setWritable(): void {
-		this.#run(`umount ${this.folder}`);
+		this.#run(`umount --lazy ${this.folder}`);
 	}
 
 	remove(file: string): void {
