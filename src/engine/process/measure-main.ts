@@ -23,10 +23,11 @@ process.once("message", (order: BenchOrder | TortureOrder) => void answer(order)
 process.once("disconnect", () => process.exit());
 
 async function answer(order: BenchOrder | TortureOrder): Promise<void> {
-	for await (const row of "exponents" in order ? bench(order) : torture(order))
-	// If the send fails, the parent has ended and the remaining rows are not needed.
-	{
+	for await (const row of "exponents" in order ? bench(order) : torture(order)) {
+		// If the send fails, the parent has ended and the remaining rows are not needed.
 		process.send?.(row, undefined, undefined, (error) => error !== null && process.exit());
+		// Lets timers run, and notices if the parent has ended.
+		await setImmediate();
 	}
 	// The parent disconnects when it has read this null. Disconnecting here would discard unread messages on Windows.
 	process.send?.(null, undefined, undefined, () => {});
@@ -86,10 +87,8 @@ async function* torture({ worker, workers, seconds, nice }: TortureOrder): Async
 	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
 	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
 	const started = performance.now();
-	for (let i = worker; process.connected && performance.now() - started < seconds * 1000; i += workers) {
+	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) {
 		yield testRow(rows[(i * STRIDE) % rows.length]!);
-		// Lets timers run, and notices if the parent has ended.
-		await setImmediate();
 	}
 }
 
