@@ -19,6 +19,8 @@ export class WorkQueue {
 	 * priority over the work that replaced it.
 	 */
 	readonly displaced = new Set<number>();
+	/** Whether worktodo.txt has yet to be read for the first time. */
+	isUnread = true;
 	readonly #folder: WorkFolder;
 	readonly #log: (line: string) => void;
 	#worktodo = new Worktodo("");
@@ -78,6 +80,7 @@ export class WorkQueue {
 	update(worktodo: Worktodo): void {
 		if (worktodo !== this.#worktodo) this.#reportRefused(worktodo);
 		this.#worktodo = worktodo;
+		this.isUnread = false;
 		this.#findDisplaced();
 		this.#blocked = new Map();
 		for (const line of worktodo.forExponents(this.#failures.values().map(({ exponent }) => exponent))) {

@@ -56,6 +56,7 @@ export interface QueueState {
 	/** The running jobs, by worker. */
 	readonly running: ReadonlyMap<number, Omit<RunningJob, "preempt">>;
 	readonly waiting: WaitingLines;
+	readonly isUnread?: boolean;
 }
 
 export class Workers {
@@ -121,7 +122,8 @@ export class Workers {
 
 	get queue(): QueueState {
 		const waiting = this.#lines.waiting(this.#runningLines());
-		return { started: this.#lastJobNumber - this.#freedJobNumbers.length, running: this.#jobsByWorker, waiting };
+		const started = this.#lastJobNumber - this.#freedJobNumbers.length;
+		return { started, running: this.#jobsByWorker, waiting, isUnread: this.#lines.isUnread };
 	}
 
 	/**

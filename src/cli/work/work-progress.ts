@@ -50,7 +50,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	 * cannot be estimated.
 	 */
 	function estimateSecondsToGo(): number | undefined {
-		const { running, waiting } = queue();
+		const { running, waiting, isUnread } = queue();
+		if (isUnread) return undefined;
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
 			return assignment === undefined

@@ -324,6 +324,16 @@ describe("the command work", () => {
 		expect(work.stderr().match(/alert \d+/g)).toEqual(["alert 4423"]);
 	});
 
+	it("does not report zero seconds to go before it has read its lines", async () => {
+		await put("PRP=1,2,756839,-1\n");
+		const work = start(["--status", join(folder, "status.json")]);
+		const written = (): Promise<string> => text("status.json").catch(() => "");
+		await until("it has written its status", async () => (await written()) !== "");
+		expect(JSON.parse(await written()).secondsToGo).not.toBe(0);
+		work.child.kill("SIGINT");
+		await work.ended;
+	});
+
 	it(
 		"pauses on the command pause, even across a restart, and shows that in its status file",
 		{ tags: "long" },
