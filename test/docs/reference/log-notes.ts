@@ -48,7 +48,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"only-copy":
 		"after `leave` or with `--exit-when-done`, the node exits with `results` and `proofs` that no peer is known to have; `what` names them",
 	"tests-left-behind":
-		"a node is starting for the first time, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has saved tests in `folder`",
+		"a node is starting for the first time, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has unfinished tests in `folder`",
 	"new-prime":
 		"this node has found or verified a prime that is not in its list of known ones ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"club-moved-on": "this node probably has [an earlier range](../hunting/club.md#move-on-to-another-range)",

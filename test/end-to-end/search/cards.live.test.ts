@@ -53,7 +53,7 @@ async function prepare() {
 
 it("a test survives a pause and two kills, and is exported in the program's name", async ({ skip }) => {
 	skip(!HAS_PROC, "needs /proc");
-	const { standIn, command, start } = await prepare();
+	const { standIn, dataDir, command, start } = await prepare();
 	standIn.setFault("slow");
 	let node = await start();
 	await until("the state has the progress", async () => (await node.state()).search.testing[0]!.done > 0.49);
@@ -89,6 +89,10 @@ it("a test survives a pause and two kills, and is exported in the program's name
 		{ status: "P", exponent: PRIME, worktype: "LL", program: { name: "gimps-node" } },
 	]);
 	expect(readdirSync(join(folder, "proof"))).toHaveLength(1);
+
+	// The files of a prime are kept, but they are no unfinished test.
+	const newcomer = await bed.node(["--data-dir", dataDir]);
+	expect(newcomer.log.map(({ msg }) => msg)).not.toContain("tests left behind");
 });
 
 it("wrong proofs are not published, and the node says why it pauses the program", async () => {

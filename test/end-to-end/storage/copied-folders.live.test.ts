@@ -1,7 +1,8 @@
 // Real daemons whose data folders are cloned, or left behind by a change of the port.
-import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
+import { SaveStore, testsFolder, VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { recordsOf } from "../../../src/search/batch.ts";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
@@ -51,18 +52,29 @@ test("clones that join a network take keys of their own, and keep all results", 
 	for (const port of ports) await expect.poll(() => contentsOf(folderOf(port))).toEqual({ exponents, forks: 1 });
 });
 
+async function startIn(dataDir: string, port: number) {
+	const node = await bed.node(["--port", String(port), "--data-dir", dataDir, "--workers", "0"]);
+	const { key, folder } = await node.logged("listening");
+	const leftBehind = node.log.filter(({ msg }) => msg === "tests left behind").map((line) => line["folder"]);
+	return { node, key, folder: String(folder), leftBehind };
+}
+
+async function writeSave(folder: string, name = "M756839-ll"): Promise<void> {
+	const exponent = 756_839;
+	const point = { iteration: 1_000, shift: 1, residue: new Uint8Array(Math.ceil(exponent / 8)).fill(7) };
+	await new SaveStore(testsFolder(folder), name, expect.unreachable).write({
+		iterations: exponent - 2,
+		state: { kind: "LL", exponent, current: point, verified: point },
+		history: { seconds: 1, errors: 0, roundOff: 0 },
+	});
+}
+
 test("a new node names the saved tests of a stopped one, and its remedy keeps the key", async () => {
 	const dataDir = bed.folder();
-	const start = async (port: number) => {
-		const node = await bed.node(["--port", String(port), "--data-dir", dataDir, "--workers", "0"]);
-		const { key, folder } = await node.logged("listening");
-		const leftBehind = node.log.filter(({ msg }) => msg === "tests left behind").map((line) => line["folder"]);
-		return { node, key, folder: String(folder), leftBehind };
-	};
+	const start = (port: number) => startIn(dataDir, port);
 	const port = await freePorts(3);
 	const first = await start(port);
-	mkdirSync(join(first.folder, "tests"), { recursive: true });
-	writeFileSync(join(first.folder, "tests", "M160000103-prp.save"), "");
+	await writeSave(first.folder);
 	expect((await start(port + 1)).leftBehind).toEqual([]);
 	await first.node.end("SIGKILL");
 
@@ -72,4 +84,16 @@ test("a new node names the saved tests of a stopped one, and its remedy keeps th
 	rmSync(moved.folder, { recursive: true });
 	renameSync(first.folder, moved.folder);
 	expect(await start(port + 2)).toMatchObject({ key: first.key, leftBehind: [] });
+});
+
+test("a new node does not warn of other files, or of a save that a running node has too", async () => {
+	const [dataDir, port] = [bed.folder(), await freePorts(4)];
+	const [stopped, running] = [await startIn(dataDir, port), await startIn(dataDir, port + 1)];
+	await stopped.node.end("SIGTERM");
+	await writeSave(stopped.folder, `${VERIFICATION_PREFIX}M756839`);
+	writeFileSync(join(testsFolder(stopped.folder), ".DS_Store"), "");
+	expect.soft((await startIn(dataDir, port + 2)).leftBehind).toEqual([]);
+
+	for (const { folder } of [stopped, running]) await writeSave(folder);
+	expect((await startIn(dataDir, port + 3)).leftBehind).toEqual([]);
 });
