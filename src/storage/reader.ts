@@ -1,7 +1,7 @@
 // Reads a node's database for `gimps-node results`. It does not lock the data folder and only reads, so it also works
 // while the node is running. On a disk that other hosts may use it reads a copy, since even a reader on another host
 // would disturb the node (database-copy.ts).
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -46,7 +46,7 @@ export class DatabaseReader {
 		}
 		const mayBeShared = remoteHolder(folder) !== undefined || (process.platform === "linux" && !isOnLocalDisk(folder));
 		try {
-			this.#database = openForReading(mayBeShared ? this.#makeCopy() : this.#path);
+			this.#database = openForReading(mayBeShared || wouldLockOutOwner(this.#path) ? this.#makeCopy() : this.#path);
 		} catch (error) {
 			this.#removeCopy();
 			const { code, message } = toStorageError(error, this.#path);
@@ -122,4 +122,12 @@ export class DatabaseReader {
 			throw toStorageError(error, this.#path);
 		}
 	}
+}
+
+/**
+ * Whether this user would create the write-ahead log of another user's database, who then could not write to it. SQLite
+ * creates the log even for reading, and only root can hand it to the owner.
+ */
+function wouldLockOutOwner(path: string): boolean {
+	return !existsSync(`${path}-wal`) && ![0, statSync(path).uid].includes(process.geteuid?.() ?? 0);
 }

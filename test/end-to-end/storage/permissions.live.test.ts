@@ -1,7 +1,7 @@
 // Files and folders that the user may not read or write. The node does not start, names them in one
 // line, and does not change them.
 import { spawnSync } from "node:child_process";
-import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
@@ -43,6 +43,30 @@ describe("a node", skipFor(skipReason), () => {
 		chmodSync(folder, 0o700);
 		expect(await run(USER + 1, "status")).toMatch(/^1 .*belongs to another user/);
 		expect(await run(0, "resume")).toBe("0 the node continues\n");
+	});
+
+	test("can still write its database after another member of its group has run status", async () => {
+		const [port, folder] = [await freePorts(), bed.folder()];
+		const home = join(folder, `node-${port}`);
+		const run = (user: number, args: readonly string[]) =>
+			bed.run([...args, "--data-dir", folder], {
+				tied: false,
+				program: [...AS_USER.with(2, `${user}`), process.execPath, CLI] as [string, ...string[]],
+			});
+		const search = (to: number) => run(USER, ["--port", `${port}`, "--to", `${to}`, "--nice", "0", "--exit-when-done"]);
+		chownSync(folder, USER, USER);
+		expect(await search(4_300).ended).toMatchObject({ code: 0 });
+		for (const path of [folder, home]) chmodSync(path, 0o2775);
+
+		// status reads the database to see whether this test has a result.
+		const saved = join(home, "tests", "M9941-program");
+		mkdirSync(saved, { recursive: true });
+		for (const path of [join(saved, ".."), saved]) chownSync(path, USER, USER);
+		const status = run(USER + 1, ["status"]);
+		await status.ended;
+		expect(status.stdout + status.stderr).toContain("M9941");
+		expect(readdirSync(home).filter((name) => statSync(join(home, name)).uid !== USER)).toEqual([]);
+		expect(await search(4_500).ended).toMatchObject({ code: 0 });
 	});
 
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
