@@ -1,11 +1,18 @@
 // The part of `gimps-node status` that lists all node and job folders, including idle ones: who is using each, its
 // unfinished tests, and how to resume tests that no job will continue. It is read-only, so it is safe to use on a
 // compute cluster's login host at any time.
+import { statSync } from "node:fs";
+import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { hasMarker } from "../control/markers.ts";
 import { describeWhereabouts, findOccupants, isRunning } from "../control/occupants.ts";
-import { abandonedTests, type Folder, withSavedTests } from "../daemon/abandoned-saves.ts";
 import { formatShare } from "../status/describe/running-tests.ts";
+import { abandonedTests, type Folder, withSavedTests } from "../daemon/abandoned-saves.ts";
+import { recordsOf } from "../search/batch.ts";
+import { databasePath } from "../storage/database.ts";
+import { readPublicKey } from "../storage/identity.ts";
+import { DatabaseReader } from "../storage/reader.ts";
+import { StorageError } from "../storage/types.ts";
 import type { NodeChoice } from "./local-nodes.ts";
 
 /**
@@ -18,7 +25,11 @@ export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 		// Exclude `gimps-node work` in the top-level folder, because it has its own report.
 		only: ({ name, number }) => (choice.node === null ? name !== "work" : number === choice.node),
 	});
-	const folders = await withSavedTests(occupants);
+	const folders = await Promise.all(occupants.map(withSavedTests));
+	forgetFinishedTests(
+		folders.filter((folder) => !isRunning(folder)),
+		folders,
+	);
 	const shown = folders.filter(
 		(each) => each.host !== undefined || each.job !== undefined || (!isRunning(each) && each.tests.size > 0),
 	);
@@ -30,6 +41,36 @@ export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 	);
 	const lines = ["Folders, with their saved tests:", ...table, ...advice(folders)];
 	return lines.map((line) => `${sanitize(line)}\n`).join("");
+}
+
+/** Hides leftover saves of tests that another node has finished, according to the most recently changed database. */
+function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): void {
+	if (idle.every(({ tests }) => tests.size === 0)) return;
+	const changedAt = (path: string): number =>
+		Math.max(...["", "-wal"].map((suffix) => attempt(() => statSync(databasePath(path) + suffix).mtimeMs, 0)));
+	const [newest] = all.map(({ folder: path }) => ({ path, at: changedAt(path) })).toSorted((a, b) => b.at - a.at);
+	let reader: DatabaseReader | undefined;
+	try {
+		reader = new DatabaseReader(newest!.path);
+		const { standing } = reader.values();
+		const ownKey = attempt(() => readPublicKey(newest!.path), "");
+		const isTrusted = (key: string): boolean =>
+			!standing.wrong.includes(key) &&
+			(standing.trustsAllKeys === true || key === ownKey || standing.known.includes(key));
+		for (const { tests } of idle) {
+			for (const exponent of tests.keys()) {
+				const batches = reader.batches({ from: exponent, to: exponent }).filter(({ key }) => isTrusted(key));
+				if (batches.some((batch) => recordsOf(batch).some((record) => record.exponent === exponent))) {
+					tests.delete(exponent);
+				}
+			}
+		}
+	} catch (error) {
+		// Ignore an unreadable database. All saved tests are then listed.
+		if (!(error instanceof StorageError)) throw error;
+	} finally {
+		reader?.close();
+	}
 }
 
 function describeTests({ tests, folder }: Folder): string {
