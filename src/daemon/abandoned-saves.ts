@@ -7,7 +7,6 @@ import type { DataDirChoice } from "../control/host-folder.ts";
 import { findOccupants, type Occupant } from "../control/occupants.ts";
 import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { savedShares } from "../engine/saved-work.ts";
-import { TestFolder } from "./compute/cards/test-folder.ts";
 
 export interface Folder extends Occupant {
 	/** The saved progress of each test, from 0 to 1, by exponent. */
@@ -36,6 +35,8 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 	const { folder: path } = occupant;
 	const tests = await savedShares(path);
 	for (const exponent of await programExponents(path)) {
+		// Imported here so that a node without --program does not load it at every start.
+		const { TestFolder } = await import("./compute/cards/test-folder.ts");
 		const done = new TestFolder(exponent, programFolder(path, exponent)).read()?.done ?? 0;
 		tests.set(exponent, Math.max(done, tests.get(exponent) ?? 0));
 	}
