@@ -30,6 +30,11 @@ const untilSquaring = (node: RunningNode): Promise<boolean> =>
 		const { stage, iteration } = (await node.state()).search.testing[0]!;
 		return stage === "LL" && iteration > 0;
 	});
+/** `standing` also lists a key that only holds a lease, and drops it when the lease ends. */
+const untilHasPeersResult = (node: RunningNode): Promise<boolean> =>
+	until("it has a peer's result", async () =>
+		(await node.state()).search.standing.some(({ state, records }) => state !== "own" && records > 0),
+	);
 const folderOf = async (node: RunningNode): Promise<string> => String((await node.logged("listening"))["folder"]);
 
 async function command(node: RunningNode, name: string): Promise<string> {
@@ -77,7 +82,7 @@ it("does not warn until the first dial to a remembered peer has failed", async (
 	const peer = await bed.node(testOf(4_253));
 	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 	const earlier = await bed.node([...args, "--peers", String(peer.port)]);
-	await until("it has the peer's result", async () => (await earlier.state()).search.standing.length > 1);
+	await untilHasPeersResult(earlier);
 	await earlier.end("SIGTERM");
 	// The system accepts the connection, but the suspended peer does not answer.
 	signalAll([peer.pid], "SIGSTOP");
@@ -96,7 +101,7 @@ it.for([
 		const key = keyArgs(1);
 		const node = await bed.node([...key, ...args]);
 		const job = await bed.node([...key, ...testOf(4_423), "--peers", String(node.port)]);
-		await until("it has the job's result", async () => (await node.state()).search.standing.length > 1);
+		await untilHasPeersResult(node);
 		await job.end("SIGTERM");
 		await until("it has failed to reach the job", async () =>
 			(await node.state()).addresses!.some(({ state }) => state === "failed"),
