@@ -121,7 +121,9 @@ function ownerAdvice(path: string): string {
 	}
 	const facts = `: ${path} belongs to user ${stats.uid}, but this process runs as user ${user}`;
 	if (SHARED_FOLDER.test(resolve(path))) return `${facts}; use another folder`;
-	return `${facts}; use another folder, or if this one is meant for gimps-node, run "sudo chown -R ${user} ${shellWord(path)}" (for a Docker bind mount, on the host and with the host's path)`;
+	// The path may be part of another user's node, which chown would lock out.
+	const remedies = stats.uid === 0 ? "use another folder" : "run it as the owner, use another folder";
+	return `${facts}; ${remedies}, or if this one is meant for gimps-node as user ${user}, run "sudo chown -R ${user} ${shellWord(path)}" (for a Docker bind mount, on the host and with the host's path)`;
 }
 
 /**

@@ -69,6 +69,25 @@ describe("a node", skipFor(skipReason), () => {
 		expect(await search(4_500).ended).toMatchObject({ code: 0 });
 	});
 
+	test("that is running shows another user its results with --all, and otherwise refers to its owner", async () => {
+		const folder = bed.folder();
+		chownSync(folder, USER, USER);
+		chmodSync(folder, 0o755);
+		const args = ["--data-dir", folder, "--workers", "1", "--from", "4253", "--to", "4253", "--nice", "0"];
+		await bed.node(args, { tied: false, program: [...AS_USER, process.execPath, CLI] });
+		const results = async (...more: string[]): Promise<string> => {
+			// The database is read in place, so no temporary folder is needed.
+			const asOther = ["env", `TMPDIR=${join(folder, "missing")}`, ...AS_USER.with(2, `${USER + 1}`)] as const;
+			const run = bed.run(["results", "--data-dir", folder, ...more], {
+				tied: false,
+				program: [...asOther, process.execPath, CLI],
+			});
+			return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
+		};
+		await expect.poll(() => results("--all")).toMatch(/^0 .*"exponent":4253/);
+		expect(await results()).toMatch(/^1 .*identity.pem belongs to user 61234, .*; run it as the owner,/);
+	});
+
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
 		const [port, folder] = [await freePorts(), bed.folder()];
 		const home = join(folder, `node-${port}`);
