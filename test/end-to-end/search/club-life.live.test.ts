@@ -124,18 +124,21 @@ test("a club finishes two ranges, loses two members, and reports every result on
 	await Promise.all([anna.node.logged("members idle"), ben.node.logged("club moved on", { member: "Anna" })]);
 	expect(await ben.run("status")).toContain("range is done, but Anna is searching from 21500 to 21800");
 
-	// They follow. Ben's node stays paused, and the other two are slow.
+	// They follow. Ben's node stays paused. The other two are slow, and take turns, since one lease can cover the range.
 	await ben.run("pause");
-	await Promise.all([ben.join(next, 1), cleo.join(next, 1, "--throttle=4"), dan.join(next, 1, "--throttle=4")]);
-	const working = { Anna: "relaying", Ben: "paused", Cleo: "working", Dan: "working" };
-	await anna.reports(undefined, working);
+	await Promise.all([ben.join(next, 1), cleo.join(next, 1, "--throttle=4")]);
+	const waiting = { Anna: "relaying", Ben: "paused" };
+	await anna.reports(undefined, { ...waiting, Cleo: "working", Dan: "finished" });
 
 	// Cleo leaves, and Dan vanishes with begun tests. A proof that only he had could not be reported.
-	await Promise.all([cleo.run("leave"), dan.run("pause")]);
+	await cleo.run("leave");
+	expect(await cleo.node.ended).toMatchObject({ code: 0 });
+	await dan.join(next, 1, "--throttle=4");
+	await anna.reports(undefined, { ...waiting, Cleo: "left", Dan: "working" });
+	await dan.run("pause");
 	await expect.poll(() => dan.proofs.difference(anna.proofs).size, PATIENT).toBe(0);
 	await dan.node.end("SIGKILL");
-	expect(await cleo.node.ended).toMatchObject({ code: 0 });
-	const stalled = await anna.sees(undefined, { ...working, Cleo: "left", Dan: "silent" });
+	const stalled = await anna.sees(undefined, { ...waiting, Cleo: "left", Dan: "silent" });
 	expect(stalled).toContain("nobody is working");
 	expect(stalled).not.toContain("Warning");
 	const [done, left] = [/Done +(\d+)/, /Left +(\d+)/].map((pattern) => Number(pattern.exec(stalled)![1]));
