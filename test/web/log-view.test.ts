@@ -206,3 +206,24 @@ test.each<[string, boolean, ...[number, ...object[]][]]>([
 	});
 	expect(hasFalseCredit(nodes, 61)).toBe(expected);
 });
+
+// All nodes are reset at 20, but the page has not yet heard that of one. Node 2 found the prime in one run, and took it
+// from node 1 in the other.
+test.each([
+	["the node that credits it", { adoptedAt: 25, finderReset: 20, creditedAt: 15, reset: 10 }, false],
+	["the finder", { adoptedAt: 15, finderReset: 10, creditedAt: 25, reset: 20 }, false],
+	["neither", { adoptedAt: 24, finderReset: 20, creditedAt: 25, reset: 20 }, true],
+])("false credit if the page shows an earlier run of %s", (_, times, expected) => {
+	const nodeOf = (id: number, reset: number, finder: number, entry: object, timestamp: number): NodeRecord => {
+		const node = new NodeRecord(id, "url", id);
+		node.addEntries("boot", 1, [{ ...entry, timestamp }]);
+		const discoveries = [{ exponent: 61, finder, timestamp }];
+		node.setState({ id, reset, biggest_prime: 61, biggest_prime_sender: finder, discoveries });
+		return node;
+	};
+	const nodes = [
+		nodeOf(2, times.finderReset, 1, copy(1, 1, 2), times.adoptedAt),
+		nodeOf(3, times.reset, 2, copy(4, 2, 1), times.creditedAt),
+	];
+	expect(hasFalseCredit(nodes, 61)).toBe(expected);
+});

@@ -56,9 +56,12 @@ export function hasFalseCredit(nodes: readonly NodeLog[], exponent: number): boo
 		// The user's function has taken the prime from messages that name another originator.
 		const wasNamed = finder === state.id || copies.some((copy) => copy.to === state.id && namesFinder(copy));
 		if (state.respond !== undefined && sourcesOf(state.id).length > 0 && !wasNamed) return true;
+		// The finder's log says nothing about another run. After a reset of all nodes, their reports arrive one by one.
+		const creditedAt = state.discoveries.findLast((each) => each.exponent === exponent)?.timestamp ?? Infinity;
+		if (nodes.some((node) => node.state?.id === finder && (node.state.reset ?? 0) > creditedAt)) return false;
 		// The supposed finder has itself taken the prime from another node's announcement, and has at most passed it on.
 		const sentTtl = Math.max(0, ...copies.filter(namesFinder).map(({ ttl }) => ttl));
-		return sourcesOf(finder).some(({ ttl }) => ttl > sentTtl);
+		return sourcesOf(finder).some(({ timestamp, ttl }) => timestamp >= (state.reset ?? 0) && ttl > sentTtl);
 	});
 }
 
