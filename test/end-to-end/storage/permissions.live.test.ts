@@ -119,7 +119,7 @@ describe("a node", skipFor(skipReason), () => {
 
 test.each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
-	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*sudo chown -R \d+ /],
+	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*; use another .*sudo chown -R \d+ /],
 ])(
 	"work reports before its first test that its %s belong to root, for example after a run with sudo",
 	skipFor(skipReason),
