@@ -2,21 +2,39 @@
 // have no /proc.
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { attempt } from "../../src/common/attempt.ts";
-import { until } from "./until.ts";
+import { TIMEOUT_MS, until } from "./until.ts";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
 
 /** Returns the ids of all direct and indirect child processes. */
 export function descendants(pid: number): number[] {
 	const children = new Map<number, number[]>();
-	for (const name of readdirSync("/proc")) {
-		const child = Number(name);
-		const parent = Number.isInteger(child) ? stat(child)?.parent : undefined;
+	for (const child of allProcesses()) {
+		const parent = stat(child)?.parent;
 		if (parent !== undefined) children.set(parent, [...(children.get(parent) ?? []), child]);
 	}
 	const found: number[] = [];
 	collect(pid, children, found);
 	return found;
+}
+
+/** Returns the ids of the processes that were started with this environment variable. */
+export function processesWithVariable(name: string): number[] {
+	return allProcesses().filter((pid) =>
+		attempt(() => readFileSync(`/proc/${pid}/environ`).includes(`${name}=`), false),
+	);
+}
+
+/** Kills the processes, and blocks until none of their threads can write to a file any more. */
+export function killAndWait(pids: readonly number[]): void {
+	signalAll(pids, "SIGKILL");
+	const deadline = performance.now() + TIMEOUT_MS;
+	for (const pid of pids) {
+		while (threadsOf(pid).some(isAlive)) {
+			if (performance.now() > deadline) throw new Error(`process ${pid} has survived SIGKILL`);
+			Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+		}
+	}
 }
 
 /** Sends the signal to each process in order, and skips those that have ended since they were listed. */
@@ -47,8 +65,15 @@ export async function suspend(pid: number): Promise<() => void> {
 }
 
 function hasRunningThread(pid: number): boolean {
-	const threads = attempt(() => readdirSync(`/proc/${pid}/task`), []).map(Number);
-	return threads.some((thread) => isAlive(thread) && stat(thread)?.state !== "T");
+	return threadsOf(pid).some((thread) => isAlive(thread) && stat(thread)?.state !== "T");
+}
+
+function threadsOf(pid: number): number[] {
+	return attempt(() => readdirSync(`/proc/${pid}/task`), []).map(Number);
+}
+
+function allProcesses(): number[] {
+	return readdirSync("/proc").map(Number).filter(Number.isInteger);
 }
 
 /** Returns the memory of a process in bytes. */

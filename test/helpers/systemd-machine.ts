@@ -2,10 +2,11 @@
 // has the users root and member, the command gimps-node, and no network but loopback.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { text } from "node:stream/consumers";
+import { cgroupOf, removeCgroup } from "./cgroups.ts";
+import { temporaryFolder } from "./clean-up.ts";
 import { labSkipReason } from "./network-lab.ts";
 import { descendants } from "./process-tree.ts";
 import { TIMEOUT_MS, until } from "./until.ts";
@@ -26,12 +27,12 @@ const IN_CGROUP = ["-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"'];
 export function systemdSkipReason(): string | undefined {
 	const missing = NEEDED_FILES.find((file) => !existsSync(file));
 	if (missing !== undefined) return `there is no ${missing} (Debian: systemd, dbus, polkitd, libpam-systemd)`;
-	return labSkipReason() ?? (ownCgroup() === undefined ? "no cgroup2 is mounted for writing" : undefined);
+	return labSkipReason() ?? (cgroupOf(process.pid) === undefined ? "no cgroup2 is mounted for writing" : undefined);
 }
 
 export class SystemdMachine {
-	readonly root: string = mkdtempSync(join(tmpdir(), "systemd-"));
-	readonly #cgroup = join(ownCgroup()!, basename(this.root));
+	readonly root: string = temporaryFolder();
+	readonly #cgroup = join(cgroupOf(process.pid)!, basename(this.root));
 	#holder: ChildProcess | undefined;
 	/** The id of its systemd, as seen from outside. */
 	init = 0;
@@ -85,7 +86,6 @@ export class SystemdMachine {
 	async close(): Promise<void> {
 		this.#holder?.kill("SIGKILL");
 		await this.#ended();
-		rmSync(this.root, { recursive: true });
 	}
 
 	get #isUp(): boolean {
@@ -96,20 +96,4 @@ export class SystemdMachine {
 		await until("the container has ended", () => !this.#isUp);
 		await until("its control groups are empty", () => removeCgroup(this.#cgroup));
 	}
-}
-
-function ownCgroup(): string | undefined {
-	const mount = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/mounts", "utf8"))?.[1];
-	const path = /^0::(.*)/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
-	return mount === undefined || path === undefined ? undefined : join(mount, path);
-}
-
-/** Throws while a process is in it. */
-function removeCgroup(folder: string): true {
-	if (!existsSync(folder)) return true;
-	for (const entry of readdirSync(folder, { withFileTypes: true })) {
-		if (entry.isDirectory()) removeCgroup(join(folder, entry.name));
-	}
-	rmdirSync(folder);
-	return true;
 }

@@ -1,8 +1,6 @@
-// Processes, simple peers and folders for one test. close() removes all of them, however the test
-// has ended.
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+// Processes, simple peers and folders for one test. close() ends the processes and peers, however the test has ended.
+// The folders stay until clean-up.ts removes them.
+import { temporaryFolder } from "./clean-up.ts";
 import { DaemonProcess, type ProcessOptions, QUICK } from "./daemon-process.ts";
 import { PlainPeer } from "./plain-peer.ts";
 import { freePorts } from "./ports.ts";
@@ -12,12 +10,9 @@ export type RunningNode = DaemonProcess & { readonly port: number };
 export class TestBed {
 	readonly #processes: DaemonProcess[] = [];
 	readonly #peers: PlainPeer[] = [];
-	readonly #folders: string[] = [];
 
 	folder(): string {
-		const folder = mkdtempSync(join(tmpdir(), "gimps-node-test-"));
-		this.#folders.push(folder);
-		return folder;
+		return temporaryFolder();
 	}
 
 	run(args: readonly string[], options?: ProcessOptions): DaemonProcess {
@@ -62,6 +57,5 @@ export class TestBed {
 		const killer = setTimeout(() => processes.forEach((started) => started.child.kill("SIGKILL")), 5_000);
 		await Promise.all(processes.map((started) => started.ended.catch(() => undefined)));
 		clearTimeout(killer);
-		for (const folder of this.#folders.splice(0)) rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 	}
 }

@@ -1,11 +1,13 @@
-// Adapts vitest's runner in four ways. Properties and Math.random() get a fixed seed. Live tests get
+// Adapts vitest's runner in five ways. Properties and Math.random() get a fixed seed. Live tests get
 // the tag `long`, except the smoke tests. Tests that --tags-filter leaves out are not reported, so that "skipped"
-// always means that this machine cannot run a test. Each file reports its CPU time.
+// always means that this machine cannot run a test. Each file reports its CPU time. No process or
+// temporary folder outlives its file.
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { configureGlobal } from "fast-check";
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from "vitest";
 import { SeededRandom } from "../../src/simulation/random.ts";
+import { cleanUp } from "../helpers/clean-up.ts";
 import { SEED } from "../helpers/seed.ts";
 
 declare module "vitest" {
@@ -27,7 +29,10 @@ export default class Runner extends TestRunner {
 	}
 
 	override onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
-		if (suite === suite.file) suite.meta.cpuMs = cpuMs() - this.#cpuMsAtStart;
+		if (suite === suite.file) {
+			cleanUp();
+			suite.meta.cpuMs = cpuMs() - this.#cpuMsAtStart;
+		}
 		return super.onAfterRunSuite(suite);
 	}
 
