@@ -1,8 +1,7 @@
 // Tests what happens while a real daemon starts, and when it stops with writes that hang.
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,14 +10,10 @@ import { readRespond, withReloading } from "../../src/respond/respond-file.ts";
 import { KnownStore } from "../../src/gimps/known/known-store.ts";
 import { startNode } from "../../src/library/node.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { freePorts } from "../helpers/ports.ts";
 
 const ignore = (): void => {};
-function temporaryFolder(): string {
-	const folder = mkdtempSync(join(tmpdir(), "gimps-review-"));
-	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	return folder;
-}
 
 /** A node's folder whose database another program has locked: each write fails after 5 s. */
 async function lockedNode() {

@@ -1,11 +1,11 @@
 // Lets a fault hit each file operation between a test's last squaring and its result line, one in each
 // run (fault-at.c). In the end there must be the same result and the same proof as without a fault, once.
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../src/common/attempt.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { DaemonProcess, type ProcessOptions } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
@@ -42,27 +42,23 @@ export function lastStepsSkipReason(): string | undefined {
 
 /** Returns how many operations were hit, and a description of each that changed the outcome. */
 export async function hitLastSteps(options: LastStepsOptions): Promise<{ hits: number; faults: string[] }> {
-	const top = mkdtempSync(join(tmpdir(), "gimps-node-last-steps-"));
-	try {
-		execFileSync("cc", ["-shared", "-fPIC", "-o", join(top, "fault-at.so"), join(import.meta.dirname, "fault-at.c")]);
-		const undisturbed = await runWithFault(top, 0, options);
-		if (!/^exit 0; correct, proved \w+$/.test(undisturbed.outcome)) throw new Error(JSON.stringify(undisturbed));
-		const waiting = undisturbed.operations.flatMap((line, index) =>
-			options.only?.test(line) === false ? [] : index + 1,
-		);
-		const hits = waiting.length;
-		const faults: string[] = [];
-		const runWaiting = async (): Promise<void> => {
-			for (let at = waiting.shift(); at !== undefined; at = waiting.shift()) {
-				const { operations, outcome, output } = await runWithFault(top, at, options);
-				if (outcome !== undisturbed.outcome) faults.push(`before ${at}, ${operations[at - 1]}: ${outcome}\n${output}`);
-			}
-		};
-		await Promise.all(Array.from({ length: options.atOnce }, runWaiting));
-		return { hits, faults };
-	} finally {
-		rmSync(top, { recursive: true, maxRetries: 5 });
-	}
+	const top = temporaryFolder();
+	execFileSync("cc", ["-shared", "-fPIC", "-o", join(top, "fault-at.so"), join(import.meta.dirname, "fault-at.c")]);
+	const undisturbed = await runWithFault(top, 0, options);
+	if (!/^exit 0; correct, proved \w+$/.test(undisturbed.outcome)) throw new Error(JSON.stringify(undisturbed));
+	const waiting = undisturbed.operations.flatMap((line, index) =>
+		options.only?.test(line) === false ? [] : index + 1,
+	);
+	const hits = waiting.length;
+	const faults: string[] = [];
+	const runWaiting = async (): Promise<void> => {
+		for (let at = waiting.shift(); at !== undefined; at = waiting.shift()) {
+			const { operations, outcome, output } = await runWithFault(top, at, options);
+			if (outcome !== undisturbed.outcome) faults.push(`before ${at}, ${operations[at - 1]}: ${outcome}\n${output}`);
+		}
+	};
+	await Promise.all(Array.from({ length: options.atOnce }, runWaiting));
+	return { hits, faults };
 }
 
 async function runWithFault(

@@ -1,10 +1,11 @@
 // Events that the seeds do not draw, because they end the program, or need other commands or nodes.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { closeSync, cpSync, existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, describe, test } from "vitest";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { CLI } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { suspend } from "../helpers/process-tree.ts";
@@ -27,7 +28,7 @@ describe.concurrent("rare events", skipFor(skipReason), () => {
 		await node.logged("node started");
 		// A node that saw only its database gone would end at once.
 		const wake = await suspend(node.pid);
-		rmSync(dataDir, { recursive: true, maxRetries: 5 });
+		rmSync(dataDir, { recursive: true });
 		wake();
 		expect(await node.ended).toMatchObject({ code: 1 });
 		expect((await node.logged("folder out of reach"))["seconds_to_go"]).toBeGreaterThan(0);
@@ -59,9 +60,8 @@ describe.concurrent("rare events", skipFor(skipReason), () => {
 
 	test.for(["closes", "opens"])(
 		"a node waits for a disk that goes away again while it %s its files",
-		async (step, { expect, onTestFinished }) => {
-			const [link, first, second] = [join(bed.folder(), "disk"), bed.folder(), mkdtempSync("/dev/shm/gimps-node-")];
-			onTestFinished(() => rmSync(second, { recursive: true }));
+		async (step, { expect }) => {
+			const [link, first, second] = [join(bed.folder(), "disk"), bed.folder(), temporaryFolder("/dev/shm/gimps-node-")];
 			symlinkSync(first, link);
 			const node = await bed.node(["--data-dir", link]);
 			const { key } = await node.logged("listening");

@@ -50,7 +50,7 @@ export async function runSeed(options: SeedOptions): Promise<string> {
 	});
 	const faults = (await run.ended).code === 0 ? await faultsIn(folder) : [`the test itself has failed: ${run.stderr}`];
 	if (faults.length === 0) {
-		rmSync(folder, { recursive: true, maxRetries: 5 });
+		rmSync(folder, { recursive: true });
 		return "";
 	}
 	const { seed, mode, events } = options;

@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { withFileLock } from "../../src/gimps/file-lock.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { until } from "../helpers/until.ts";
 
 describe("the lock of a file", () => {
@@ -14,11 +14,10 @@ describe("the lock of a file", () => {
 	const locked = (options: { readonly signal?: AbortSignal } = {}): Promise<boolean> =>
 		withFileLock(path(), { ...options, log: (line) => logged.push(line) }, () => existsSync(lock()));
 
-	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "file-lock-"));
+	beforeEach(() => {
+		folder = temporaryFolder();
 		logged.length = 0;
 	});
-	afterEach(() => rm(folder, { recursive: true }));
 
 	it("exists only during the action, also if that fails", async () => {
 		expect(await locked()).toBe(true);

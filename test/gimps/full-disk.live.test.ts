@@ -1,10 +1,10 @@
 // Results are neither lost nor written twice if the disk is full.
 import { spawn } from "node:child_process";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { until } from "../helpers/until.ts";
 
@@ -14,7 +14,7 @@ const obstacle = diskSkipReason();
 
 it("a result is written into reserved space, or as soon as there is space again", async ({ skip }) => {
 	skip(obstacle !== undefined, obstacle);
-	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 300);
 	const [nsenter, ...args] = disk.program;
 	const script = `cd ${folder} && mkdir gimps-data && printf 'Test=61\\nTest=89\\nTest=107\\n' > worktodo.txt && exec "$@"`;
@@ -37,14 +37,14 @@ it("a result is written into reserved space, or as soon as there is space again"
 		child.stdin.write("\n");
 		await until("all results are recorded", () => output.includes("M107 recorded"));
 		child.stdin.end();
-		disk.copyTo(`${folder}-copy`);
-		expect(await readFile(join(`${folder}-copy`, "results.json.txt"), "utf8")).toBe(
+		const copy = join(temporaryFolder(), "copy");
+		disk.copyTo(copy);
+		expect(await readFile(join(copy, "results.json.txt"), "utf8")).toBe(
 			'{"exponent":61}\n{"exponent":89}\n{"exponent":107}\n',
 		);
-		expect(await readFile(join(`${folder}-copy`, "worktodo.txt"), "utf8")).toBe("");
+		expect(await readFile(join(copy, "worktodo.txt"), "utf8")).toBe("");
 	} finally {
 		child.kill();
 		await disk.close();
-		for (const path of [folder, `${folder}-copy`]) await rm(path, { recursive: true, force: true });
 	}
 });

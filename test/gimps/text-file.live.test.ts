@@ -1,22 +1,10 @@
 // Text files in other encodings, behind links, with hard links, and half overwritten by a killed
 // process.
 import { spawnSync } from "node:child_process";
-import {
-	chmod,
-	link,
-	mkdir,
-	mkdtemp,
-	readdir,
-	readFile,
-	readlink,
-	rm,
-	stat,
-	symlink,
-	writeFile,
-} from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, link, mkdir, readdir, readFile, readlink, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { diskSkipReason } from "../helpers/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
 import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
@@ -29,8 +17,7 @@ describe("a text file that others change too", () => {
 	const path = (name: string): string => join(folder, name);
 	const text = "; häl\r\nTest=61\r\n";
 
-	beforeEach(async () => void (folder = await mkdtemp(join(tmpdir(), "text-file-"))));
-	afterEach(() => rm(folder, { recursive: true }));
+	beforeEach(() => void (folder = temporaryFolder()));
 
 	const utf16 = Buffer.from(text, "utf16le");
 	it.each([

@@ -1,13 +1,13 @@
 // The files of a work folder, used by a process that is killed at random moments, and together with
 // other programs.
 import { spawn, spawnSync } from "node:child_process";
-import { chmod, link, mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, link, mkdir, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { ignoredListsWarning } from "../../src/gimps/folder-checks.ts";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { diskSkipReason } from "../helpers/small-disk.ts";
 import { until } from "../helpers/until.ts";
 import { SEED } from "../helpers/seed.ts";
@@ -36,10 +36,9 @@ describe("a folder with work", () => {
 
 	beforeEach(async () => {
 		deletedSaves.length = 0;
-		folder = await mkdtemp(join(tmpdir(), "work-folder-"));
+		folder = temporaryFolder();
 		await mkdir(join(folder, "gimps-data"));
 	});
-	afterEach(() => rm(folder, { recursive: true }));
 
 	it.each(["latin1", "utf16le"] as const)("loses exactly the finished lines of a long list in %s", async (encoding) => {
 		const file = join(folder, "worktodo.txt");

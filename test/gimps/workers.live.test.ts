@@ -1,13 +1,13 @@
 // The workers of `gimps-node work`, with a real folder and a fake engine whose computations end
 // when the test says so.
 import { existsSync, writeFileSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import type { ResidueResult } from "../../src/engine/engine.ts";
 import { Workers } from "../../src/gimps/workers.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { until } from "../helpers/until.ts";
 import { FakeEngine } from "../engine/fake-engine.ts";
 import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
@@ -39,14 +39,13 @@ describe("the workers of a folder", () => {
 	let ended: Promise<boolean> = Promise.resolve(true);
 
 	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "workers-"));
+		folder = temporaryFolder();
 		await mkdir(join(folder, "gimps-data"));
 		[engine, stop, isPaused, logged] = [new FakeEngine({ parallel: 4 }), new AbortController(), false, []];
 	});
 	afterEach(async () => {
 		stop.abort();
 		await ended.catch(() => {});
-		await rm(folder, { recursive: true });
 	});
 
 	async function start(

@@ -1,13 +1,13 @@
 // A dashboard for several nodes: it forwards requests to them, and merges their events.
 import { once } from "node:events";
-import { appendFile, mkdtemp, rm } from "node:fs/promises";
+import { appendFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Find } from "../../src/status/merge-finds.ts";
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../src/http/serve.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { request, eventsUntil } from "./http.ts";
 import { FakeCluster } from "./fake-cluster.ts";
@@ -242,7 +242,7 @@ describe("/nodes/events", () => {
 	});
 
 	test("still has the records of primes after the nodes have ended, and after a restart of the dashboard", async () => {
-		const folder = await mkdtemp(join(tmpdir(), "gimps-finds-"));
+		const folder = temporaryFolder();
 		const nodes = [{ port: 5001, url: servers[0]?.url ?? "" }];
 		const open = () => startClusterHttp({ host: "127.0.0.1", port: 0, nodes, findsFile: join(folder, "finds.jsonl") });
 		const finds = async (server: Dashboard): Promise<Find[]> =>
@@ -285,7 +285,6 @@ describe("/nodes/events", () => {
 		await eventsUntil(`${third.url}/nodes/events`, ({ event }) => event === "pace");
 		expect(await finds(third)).toEqual([]);
 		await third.close();
-		await rm(folder, { recursive: true });
 	});
 
 	test("corrects the times of a node whose clock is wrong", async () => {

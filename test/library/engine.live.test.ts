@@ -1,6 +1,6 @@
 // The entry point `gimps-node/engine`: a request gets the right answer or a clear error.
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
-import { devNull, tmpdir } from "node:os";
+import { mkdirSync, symlinkSync } from "node:fs";
+import { devNull } from "node:os";
 import { join, relative } from "node:path";
 import * as fc from "fast-check";
 import { afterAll, expect, it } from "vitest";
@@ -8,15 +8,13 @@ import { isPrime } from "../../src/engine/limits.ts";
 import { residueFolder } from "../../src/engine/proof-power.ts";
 import { createEngine } from "../../src/library/engine.ts";
 import { lucasLehmerResidue } from "../engine/reference.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { anyValue, CLEAR_MESSAGE, mostly, someOf } from "./arbitrary-values.ts";
 
-const dataDir = mkdtempSync(join(tmpdir(), "gimps-library-"));
+const dataDir = temporaryFolder();
 const log: string[] = [];
 const engine = await createEngine({ workers: 2, nice: 0, dataDir, onLog: (line) => log.push(line) });
-afterAll(async () => {
-	await engine.close();
-	rmSync(dataDir, { recursive: true });
-});
+afterAll(() => engine.close());
 
 const primes = fc.nat(1_300).filter(isPrime);
 const exponents = mostly(fc.oneof(fc.nat(32), primes, primes.map(BigInt), primes.map(String)));

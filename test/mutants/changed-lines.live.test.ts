@@ -1,14 +1,13 @@
 /** @module-tag long */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { changesSince } from "./changed-lines.ts";
 
 it("selects committed, uncommitted and untracked lines, and no others", () => {
-	const cwd = mkdtempSync(join(tmpdir(), "gimps-node-changes-"));
-	onTestFinished(() => rmSync(cwd, { recursive: true }));
+	const cwd = temporaryFolder();
 	const git = (...args: string[]) =>
 		execFileSync("git", ["-c", "user.name=test", "-c", "user.email=", "-c", "commit.gpgsign=false", ...args], { cwd });
 	const write = (file: string, lines: string) => writeFileSync(join(cwd, file), lines.replaceAll(/./g, "$&\n"));

@@ -1,9 +1,8 @@
 // Browsers as peers: a real WebSocket client connects to a node, and other websites are refused.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 
@@ -14,7 +13,7 @@ let port: number;
 let visitorsPort: number;
 
 beforeAll(async () => {
-	folder = await mkdtemp(join(tmpdir(), "gimps-visitors-"));
+	folder = temporaryFolder();
 	[port, visitorsPort] = [await freePorts(), await freePorts()];
 	const options = [
 		"--port",
@@ -33,7 +32,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
 	await node?.end("SIGTERM");
-	await rm(folder, { recursive: true, force: true });
 });
 
 /**

@@ -1,9 +1,9 @@
 // Writing lines to a disk that is full for a while.
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lineWriter } from "../../src/platform/line-file.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 
 test("lines that do not fit are dropped and counted, no line is written in part, and the program continues", async ({
@@ -11,7 +11,7 @@ test("lines that do not fit are dropped and counted, no line is written in part,
 }) => {
 	const obstacle = diskSkipReason();
 	if (obstacle !== undefined) return skip(obstacle);
-	const folder = mkdtempSync(join(tmpdir(), "gimps-line-file-"));
+	const folder = temporaryFolder();
 	mkdirSync(join(folder, "disk"));
 	const disk = await SmallDisk.open(join(folder, "disk"), 64);
 	const path = `/proc/${disk.program[2]}/root${disk.folder}/log`;
@@ -28,7 +28,6 @@ test("lines that do not fit are dropped and counted, no line is written in part,
 	const written = readFileSync(path, "utf8").split("\n");
 	closeSync(file);
 	await disk.close();
-	rmSync(folder, { recursive: true });
 	expect(before).toBeGreaterThan(50);
 	expect(lost).toBe(before);
 	expect(written[0]).toBe("first");

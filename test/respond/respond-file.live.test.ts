@@ -1,9 +1,9 @@
 // Loading a user's function for --respond, and protecting the node from its mistakes.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import {
 	guarded,
 	readRespond,
@@ -13,10 +13,10 @@ import {
 } from "../../src/respond/respond-file.ts";
 import type { Message, Respond, State } from "../../src/protocol/respond.ts";
 import { UserOutput } from "../../src/respond/user-output.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { TIMER_SCALE } from "../helpers/fast-timers.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "gimps-node-respond-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder(join(tmpdir(), "gimps-node-respond-"));
 
 function write(name: string, text: string): string {
 	const file = join(folder, name);

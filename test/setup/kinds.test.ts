@@ -21,18 +21,40 @@ const LIVE_SOURCES = [
 ];
 const REAL_TIMER = /^import .*\b(setTimeout|setInterval)\b.* from "node:timers|\bsetTimeout\(resolve\b/m;
 
-/** What a test file, or a helper that it imports, uses outside of its own process. */
-function liveImportsOf(start: string): string[] {
-	const found: string[] = [];
-	const reached = new Set([start]);
+/** The modules that may create a temporary folder themselves. */
+const MAY_CALL_MKDTEMP = [
+	"test/helpers/clean-up.ts",
+	// Its folder is a control group.
+	"test/helpers/stalls.ts",
+	// It keeps the folder of a failed seed, and its processes end with their PID namespace.
+	"test/events/run-seed.ts",
+];
+
+const liveTests = typeScriptFiles(`${root}test`)
+	.filter((file) => file.endsWith(".live.test.ts"))
+	.map((file) => `test/${file}`);
+const read = (file: string): string => readFileSync(root + file, "utf8");
+const importsOf = (file: string): string[] =>
+	readImports(root, file).flatMap(({ target, isTypeOnly }) => (isTypeOnly ? [] : target));
+
+/** These test files, and the helpers that they import directly or not. */
+function withHelpers(files: readonly string[]): string[] {
+	const reached = new Set(files);
 	for (const file of reached) {
-		if (REAL_TIMER.test(readFileSync(root + file, "utf8"))) found.push(`${start}: a timer in ${file}`);
-		for (const { target } of readImports(root, file).filter(({ isTypeOnly }) => !isTypeOnly)) {
-			if (LIVE_PACKAGES.test(target) || LIVE_SOURCES.includes(target)) found.push(`${start}: ${target} in ${file}`);
-			else if (target.startsWith("test/") && existsSync(root + target)) reached.add(target);
+		for (const target of importsOf(file)) {
+			if (target.startsWith("test/") && existsSync(root + target)) reached.add(target);
 		}
 	}
-	return found;
+	return [...reached];
+}
+
+/** What a test file, or a helper that it imports, uses outside of its own process. */
+function liveImportsOf(start: string): string[] {
+	return withHelpers([start]).flatMap((file) => {
+		const live = importsOf(file).filter((target) => LIVE_PACKAGES.test(target) || LIVE_SOURCES.includes(target));
+		if (REAL_TIMER.test(read(file))) live.push("a timer");
+		return live.map((what) => `${start}: ${what} in ${file}`);
+	});
 }
 
 test("only live tests use processes, sockets, browsers and timers", () => {
@@ -42,8 +64,15 @@ test("only live tests use processes, sockets, browsers and timers", () => {
 });
 
 test("no live test has the tag quick, which would exclude it from both npm test and the long tests", () => {
-	const live = typeScriptFiles(`${root}test`).filter((file) => file.endsWith(".live.test.ts"));
-	expect(live.filter((file) => /tags:.*"quick"/.test(readFileSync(`${root}test/${file}`, "utf8")))).toEqual([]);
+	expect(liveTests.filter((file) => /tags:.*"quick"/.test(read(file)))).toEqual([]);
+});
+
+test("live tests leave the removal of temporary folders to the runner, which first kills their processes", () => {
+	const callers = withHelpers(liveTests).filter((file) => /\bmkdtemp\w*\(/.test(read(file)));
+	expect(
+		callers.filter((file) => !MAY_CALL_MKDTEMP.includes(file)),
+		"replace mkdtemp with temporaryFolder() from test/helpers/clean-up.ts, and don't remove the folder",
+	).toEqual([]);
 });
 
 test("the rule follows helpers, and names modules that exist", () => {

@@ -1,14 +1,12 @@
 // Data whose storage was acknowledged survives when the process is killed or the disk is full.
 import { spawnSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { batchText } from "../../src/search/batch.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { seeded } from "../engine/reference.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { isFullSweep, isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
@@ -22,12 +20,11 @@ describe("a database under failures", () => {
 	let folder = "";
 	let child: Child | undefined;
 
-	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "database-"));
+	beforeEach(() => {
+		folder = temporaryFolder();
 	});
 	afterEach(async () => {
 		await child?.kill();
-		await rm(folder, { recursive: true });
 	});
 
 	/**

@@ -1,10 +1,11 @@
 // The lock that allows only one process in a data folder.
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { hostname, tmpdir } from "node:os";
+import { rm, writeFile } from "node:fs/promises";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { lockFolder } from "../../src/storage/data-folder.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 
@@ -17,12 +18,11 @@ describe("the lock of a data folder", () => {
 		return child;
 	};
 
-	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "lock-"));
+	beforeEach(() => {
+		folder = temporaryFolder();
 	});
 	afterEach(async () => {
 		await Promise.all(children.splice(0).map((child) => child.kill()));
-		await rm(folder, { recursive: true });
 	});
 
 	it("excludes other owners, also in the same process, and can be acquired again", async () => {

@@ -1,12 +1,12 @@
 // The node's key file, and signatures.
 import { spawnSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
-import { chmod, mkdtemp, readdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, readdir, readFile, readlink, rename, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { type Identity, openIdentity } from "../../src/storage/identity.ts";
 import { hashText, verifyText } from "../../src/storage/signatures.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 
 describe("a node's identity", () => {
 	let folder = "";
@@ -16,12 +16,11 @@ describe("a node's identity", () => {
 	const refused = (message: string) =>
 		expect.objectContaining({ name: "StorageError", message: expect.stringContaining(message) });
 
-	beforeEach(async () => {
-		folder = join(await mkdtemp(join(tmpdir(), "identity-")), "made by it");
+	beforeEach(() => {
+		folder = join(temporaryFolder(), "made by it");
 		path = join(folder, "identity.pem");
 		reports.length = 0;
 	});
-	afterEach(() => rm(join(folder, ".."), { recursive: true }));
 
 	it("is created once, readable only by its owner, and stays the same", async () => {
 		const first = open();

@@ -1,13 +1,11 @@
 // The page of a real cluster in a real browser: what it shows is compared with the daemons' own
 // states and logs.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LogEntry, MessageEntry } from "../../src/status/observations.ts";
 import type { NodeState } from "../../src/status/node-state.ts";
 import type { Find } from "../../src/status/merge-finds.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
@@ -42,7 +40,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 	const show = (view: string) => page.evaluate(`location.hash = "${view}"`);
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "gimps-page-"));
+		folder = temporaryFolder();
 		const [firstPort, http] = [await freePorts(4), await freePorts()];
 		ports = [0, 1, 2, 3].map((index) => firstPort + index);
 		url = `http://localhost:${http}`;
@@ -67,7 +65,6 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 	afterAll(async () => {
 		await browser?.close();
 		await cluster?.end("SIGTERM");
-		await rm(folder, { recursive: true, force: true });
 	});
 
 	test("starts without an alarm, and soon all nodes are well", async () => {

@@ -1,11 +1,11 @@
 // The built pages use nothing that the oldest supported browsers lack. If this fails, avoid the
 // feature, or add it to src/web/compatibility/polyfills.js.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { gunzipSync } from "node:zlib";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { tooNewInScript, tooNewInSources, tooNewInStyles } from "./too-new.ts";
 
@@ -59,8 +59,7 @@ describe("the check", () => {
 	});
 
 	test("tells members of the same name apart by their types", { tags: "long" }, () => {
-		const folder = join(mkdtempSync(join(tmpdir(), "gimps-sources-")), "web");
-		onTestFinished(() => rmSync(dirname(folder), { recursive: true }));
+		const folder = join(temporaryFolder(), "web");
 		mkdirSync(folder);
 		const source = `document.createElement("canvas").getContext("2d")?.reset(); document.forms[0].reset();
 			new Map().keys().map(String); [1].map(String); new Set().union(new Set()); "".isWellFormed();`;

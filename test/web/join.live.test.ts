@@ -1,11 +1,9 @@
 // The page for visitors in a real browser: each tab is a node of the network, which searches for
 // primes and is credited with those that it finds.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { NodeState } from "../../src/status/node-state.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
@@ -33,7 +31,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		openPage(browser, `http://127.0.0.1:${visitors}/?name=${name}`, PHONE);
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "gimps-join-"));
+		folder = temporaryFolder();
 		const first = await freePorts(3);
 		[http, visitors] = [await freePorts(), await freePorts()];
 		ports = [0, 1, 2].map((index) => first + index);
@@ -52,7 +50,6 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 	afterAll(async () => {
 		await browser?.close();
 		await cluster?.end("SIGTERM");
-		await rm(folder, { recursive: true, force: true });
 	});
 
 	afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));

@@ -1,7 +1,6 @@
 // The page without a server, written by its command and opened from the disk. Its nodes run in
 // virtual time, so a given URL always gives the same result.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
@@ -11,15 +10,12 @@ import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "gimps-standalone-"));
-const file = join(folder, "gossip.html");
 const bed = new TestBed();
+const folder = bed.folder();
+const file = join(folder, "gossip.html");
 const writePage = async () => expect((await bed.run(["page", file]).ended).code).toBe(0);
 beforeAll(writePage);
-afterAll(async () => {
-	await bed.close();
-	rmSync(folder, { recursive: true });
-});
+afterAll(() => bed.close());
 
 test("the command overwrites an earlier page, and no other file", async () => {
 	await writePage();

@@ -1,12 +1,10 @@
 // A visitor who changes the page's engine with the browser's developer tools, and so signs results
 // of tests that never ran, is detected.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { resultWithChecksum } from "../../src/engine/checksums.ts";
 import type { NodeState } from "../../src/status/node-state.ts";
 import { isPrime } from "../../src/search/exponents.ts";
+import { temporaryFolder } from "../helpers/clean-up.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
@@ -37,7 +35,7 @@ test("false results of a tampered tab are refuted, no node accepts its primes, a
 	skip,
 }) => {
 	skip(noBrowser !== undefined, noBrowser);
-	const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
+	const folder = temporaryFolder();
 	const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
 	const options = {
 		"base-port": first,
@@ -82,6 +80,5 @@ test("false results of a tampered tab are refuted, no node accepts its primes, a
 		await browser.close();
 		tampered.close();
 		await cluster.end("SIGTERM");
-		await rm(folder, { recursive: true, force: true });
 	}
 });

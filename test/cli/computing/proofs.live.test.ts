@@ -2,11 +2,11 @@
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
@@ -23,8 +23,7 @@ function gimpsNode(...args: readonly string[]): Promise<Outcome> {
 }
 
 describe("proofs on the command line", () => {
-	beforeAll(async () => void (dataDir = await mkdtemp(join(tmpdir(), "commands-"))));
-	afterAll(() => rm(dataDir, { recursive: true }));
+	beforeAll(() => void (dataDir = temporaryFolder()));
 
 	it("a PRP test writes its proof; verify accepts it, and refuses it if a bit is wrong", async () => {
 		const file = join(dataDir, "some", "M4409.proof");
@@ -82,7 +81,7 @@ describe("proofs on the command line", () => {
 		"the power depends on the disk of the data folder, also if the folder does not exist yet",
 		skipFor(obstacle),
 		async () => {
-			const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
+			const disk = await SmallDisk.open(temporaryFolder(), 300);
 			try {
 				const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
 				const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];

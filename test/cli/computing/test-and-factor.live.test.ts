@@ -1,10 +1,10 @@
 // The commands test and factor: their exit codes and output, and how they continue after an
 // interruption.
-import { mkdtemp, readdir, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { type Outcome, runGimpsNode } from "../gimps-node.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 
 let dataDir = "";
 
@@ -13,10 +13,9 @@ function gimpsNode(args: readonly string[], interruptAt?: RegExp): Promise<Outco
 }
 
 describe("the commands test and factor", () => {
-	beforeAll(async () => {
-		dataDir = await mkdtemp(join(tmpdir(), "commands-"));
+	beforeAll(() => {
+		dataDir = temporaryFolder();
 	});
-	afterAll(() => rm(dataDir, { recursive: true }));
 
 	it("prints a prime as a GIMPS JSON line", async () => {
 		const { code, out, stderr } = await gimpsNode(["test", "4423"]);

@@ -2,11 +2,11 @@
 // line gets exactly one result.
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
@@ -45,9 +45,10 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 	const seed = SEED;
 	const random = seeded(seed);
 	const message = `seed ${seed}, ${kills} kills, ${fills} full disks`;
-	const folder = await mkdtemp(join(tmpdir(), "crashes-"));
+	const folder = temporaryFolder();
 	const disk = fills === 0 ? undefined : await SmallDisk.open(folder, DISK_KIB);
-	const copy = `${folder}-result`;
+	const outside = temporaryFolder();
+	const copy = join(outside, "result");
 	const files = {
 		"worktodo.txt": Buffer.from(`; kept\n${LINES.slice(0, 12).join("\n")}\n`),
 		"worktodo.add": Buffer.from(LINES.slice(12).join("\n")),
@@ -56,18 +57,17 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 	const [program, ...args] = [...(disk?.program ?? []), process.execPath] as [string, ...string[]];
 	try {
 		for (const [name, content] of Object.entries(files)) {
-			await writeFile(`${folder}-${name}`, content);
+			await writeFile(join(outside, name), content);
 			// The small disk is mounted only in its own namespace, so a process in there must copy the
 			// file.
 			const copied = spawn(program, [
 				...args,
 				"-e",
 				"fs.copyFileSync(process.argv[1], process.argv[2])",
-				`${folder}-${name}`,
+				join(outside, name),
 				join(folder, name),
 			]);
 			expect(await new Promise((resolve) => copied.on("close", resolve))).toBe(0);
-			await rm(`${folder}-${name}`);
 		}
 		for (let [killsLeft, fillsLeft, code] = [kills, fills, 1 as number | null]; code !== 0;) {
 			const child = spawn(
@@ -104,7 +104,6 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 		}
 	} finally {
 		await disk?.close();
-		for (const path of [folder, copy]) await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 	}
 }
 

@@ -2,10 +2,8 @@
 // because the proof could not be made later.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, it } from "vitest";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { until } from "../../helpers/until.ts";
@@ -29,7 +27,7 @@ const obstacle = diskSkipReason();
 
 it("a result waits until there is disk space for its proof", { tags: "long" }, async ({ skip }) => {
 	skip(obstacle !== undefined, obstacle);
-	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 2_048);
 	const [nsenter, ...args] = disk.program;
 	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --nice 0 --proof-power 3`;
@@ -63,13 +61,12 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 	} finally {
 		child.kill();
 		await disk.close();
-		await rm(folder, { recursive: true });
 	}
 });
 
 it("a test frees its own residues if another program fills the disk for good", async ({ skip }) => {
 	skip(obstacle !== undefined, obstacle);
-	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 1_024);
 	const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
 	// The test runs in the script's own process, so that the disk can be filled exactly in its
@@ -100,6 +97,5 @@ it("a test frees its own residues if another program fills the disk for good", a
 		expect(out).not.toContain("waits until");
 	} finally {
 		await disk.close();
-		await rm(folder, { recursive: true });
 	}
 });

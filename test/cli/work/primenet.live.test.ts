@@ -2,21 +2,12 @@
 // autoprimenet.py (or several versions, separated as in PATH), further tests run that too, and
 // redirect all its requests to a fake server on this machine.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import {
-	existsSync,
-	mkdirSync,
-	mkdtempSync,
-	readFileSync,
-	realpathSync,
-	rmSync,
-	symlinkSync,
-	writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { VERSION } from "../../../src/platform/version.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, signalAll } from "../../helpers/process-tree.ts";
@@ -86,12 +77,11 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	let server: FakeServer | undefined;
 
 	beforeEach(() => {
-		[folder, output, environment] = [mkdtempSync(join(tmpdir(), "primenet-")), "", {}];
+		[folder, output, environment] = [temporaryFolder(), "", {}];
 	});
 	afterEach(async () => {
 		child?.kill("SIGKILL");
 		await server?.close();
-		rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 	});
 
 	function start(...args: readonly string[]): Promise<number | null> {

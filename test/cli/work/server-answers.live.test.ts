@@ -2,8 +2,7 @@
 // AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a random series
 // of events. The server is a fake on this machine.
 import { type ChildProcess, spawn } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -18,6 +17,7 @@ import {
 	startFakeServer,
 } from "../../gimps/primenet-server.ts";
 import { spoolFile } from "../../gimps/prime95-spool.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { SEED } from "../../helpers/seed.ts";
@@ -101,14 +101,13 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	let server: FakeServer | undefined;
 
 	beforeEach(() => {
-		[folder, output] = [mkdtempSync(join(tmpdir(), "answers-")), ""];
+		[folder, output] = [temporaryFolder(), ""];
 		mkdirSync(join(folder, "library"));
 		put("worktodo.txt", "");
 	});
 	afterEach(async () => {
 		await stop();
 		await server?.close();
-		rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
 	});
 
 	const put = (name: string, content: string | Buffer): void => writeFileSync(join(folder, name), content);

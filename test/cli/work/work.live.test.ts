@@ -2,12 +2,12 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { appendFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { VERSION } from "../../../src/platform/version.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { until } from "../../helpers/until.ts";
 import { ENVIRONMENT, ON_TERMINAL } from "../gimps-node.ts";
@@ -29,13 +29,12 @@ describe("the command work", () => {
 	let folder = "";
 	const running: Work[] = [];
 
-	beforeEach(async () => {
-		folder = await mkdtemp(join(tmpdir(), "work-"));
+	beforeEach(() => {
+		folder = temporaryFolder();
 	});
 	afterEach(async () => {
 		for (const { child } of running) child.kill("SIGKILL");
 		await Promise.all(running.splice(0).map(({ ended }) => ended));
-		await rm(folder, { recursive: true, maxRetries: 5, retryDelay: 200 });
 	});
 
 	function start(args: readonly string[], command = "work"): Work {

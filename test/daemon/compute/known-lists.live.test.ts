@@ -1,6 +1,5 @@
 // How a running node uses imported lists of factors and tests.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +8,7 @@ import type { Input } from "../../../src/search/core/events.ts";
 import { KnownLists } from "../../../src/daemon/compute/known-lists.ts";
 import type { Fact } from "../../../src/gimps/known/list-parser.ts";
 import { KnownStore } from "../../../src/gimps/known/known-store.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 
 const FACTORED = [
 	{ exponent: 20_021, factor: "24769300487" },
@@ -20,10 +20,9 @@ const BOUNDS: Fact = { exponent: 20_047, bits: 60, b1: 1_000, b2: 0 };
 
 let dataDir: string;
 const opened: KnownLists[] = [];
-beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), "gimps-known-"))));
+beforeEach(() => void (dataDir = temporaryFolder()));
 afterEach(() => {
 	for (const lists of opened.splice(0)) lists.stop();
-	rmSync(dataDir, { recursive: true });
 });
 
 async function importList(facts: readonly Fact[]): Promise<void> {

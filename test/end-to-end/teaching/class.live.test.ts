@@ -1,12 +1,11 @@
 // A class: three machines join with the command that the teacher's machine prints, and each gets
 // its own number.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/http/contract.ts";
 import type { Find } from "../../../src/status/merge-finds.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI, DaemonProcess } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
@@ -36,14 +35,13 @@ const interrupt = ({ pid }: DaemonProcess): void => void process.kill(descendant
 
 beforeAll(async () => {
 	if (skipReason !== undefined) return;
-	folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
+	folder = temporaryFolder();
 	lab = await NetworkLab.open(["teacher", ...STUDENTS], join(folder, "hosts"));
 });
 
 afterAll(async () => {
 	await lab?.close();
 	await Promise.all(processes.map(({ ended }) => ended));
-	if (folder !== undefined) await rm(folder, { recursive: true, force: true });
 });
 
 test(

@@ -1,15 +1,13 @@
 // The commands for a running cluster, with real processes: delay, pause, cut links, kill and start
 // nodes.
-import { mkdtemp, rm } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/http/contract.ts";
 import type { LogEntry, MessageEntry } from "../../../src/status/observations.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import type { Find } from "../../../src/status/merge-finds.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
@@ -93,7 +91,7 @@ function nextTravelTimesMs(count: number): Promise<number[]> {
 }
 
 beforeAll(async () => {
-	folder = await mkdtemp(join(tmpdir(), "gimps-lab-"));
+	folder = temporaryFolder();
 	first = await freePorts(4);
 	const http = await freePorts();
 	url = `http://localhost:${http}`;
@@ -114,7 +112,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
 	await cluster?.end("SIGTERM");
-	await rm(folder, { recursive: true, force: true });
 });
 
 test("a pause holds back every message and evicts no peer; a step delivers the messages that were sent, but not the answers", async () => {

@@ -1,6 +1,5 @@
 // A cluster of other programs. The page shows and controls it like one of gimps-node's own nodes.
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -8,6 +7,7 @@ import type { ClusterState } from "../../../src/http/contract.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import type { Find } from "../../../src/status/merge-finds.ts";
 import { canConnect } from "../../../src/teaching/classroom/program-process.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { isAlive } from "../../helpers/process-tree.ts";
@@ -45,7 +45,7 @@ async function broadcast(node: number, receivers: number): Promise<Find> {
 }
 
 beforeAll(async () => {
-	folder = await mkdtemp(join(tmpdir(), "gimps-programs-"));
+	folder = temporaryFolder();
 	first = await freePorts(PORT_OFFSET + NODES);
 	const http = await freePorts();
 	url = `http://localhost:${http}`;
@@ -60,7 +60,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
 	await cluster?.end("SIGTERM");
-	await rm(folder, { recursive: true, force: true });
 });
 
 test("a test broadcast reaches all programs, and the page shows the same path as their own logs", async () => {

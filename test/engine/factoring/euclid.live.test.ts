@@ -1,12 +1,11 @@
 /** @module-tag long */
 // The gcd and the inverse of P-1 advance in every process that has time for one step.
 import { readdirSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { Euclid } from "../../../src/engine/factoring/euclid.ts";
 import { StageSave } from "../../../src/engine/saves/stage-save.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 
 /** Large enough for threads and saves. It is odd and a multiple of 3, so 7 divides 2^p - 1, and 5 does not. */
 const EXPONENT = 1_200_003;
@@ -16,7 +15,7 @@ afterEach(() => vi.restoreAllMocks());
 
 /** Repeats the work, and stops it each time at its first save. */
 async function inShortJobs(work: (euclid: Euclid) => Promise<bigint>): Promise<bigint> {
-	const dataDir = await mkdtemp(join(tmpdir(), "euclid-"));
+	const dataDir = temporaryFolder();
 	const write = Reflect.get(StageSave.prototype, "write");
 	let abort = new AbortController();
 	vi.spyOn(StageSave.prototype, "write").mockImplementation(function (this: StageSave<bigint>, state) {
@@ -33,7 +32,6 @@ async function inShortJobs(work: (euclid: Euclid) => Promise<bigint>): Promise<b
 		expect(jobs).toBeGreaterThan(1);
 		await euclid.removeSaves();
 		expect(readdirSync(join(dataDir, "tests"))).toEqual([]);
-		await rm(dataDir, { recursive: true });
 		return result;
 	}
 }

@@ -1,11 +1,10 @@
 // Libraries for Windows: the loader finds their functions by name, and they preserve registers that
 // a function may change on Linux.
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "iced-x86";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Assembler, Label, r8, rax, rbx, rcx, rdi, rdx, rsi, rsp } from "../../../src/kernels/compiler/assembler.ts";
 import { AVX2, AVX512 } from "../../../src/kernels/compiler/vector-sets.ts";
 import { parse } from "../../../src/kernels/compiler/parser.ts";
@@ -14,6 +13,7 @@ import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
 import { compileModule } from "../../../src/kernels/compiler/module.ts";
 import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { skipIf } from "../../helpers/skip.ts";
 
 const SETS = [
@@ -46,8 +46,7 @@ const SOURCE = parse({
 	],
 	constants: [],
 });
-const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 	it(

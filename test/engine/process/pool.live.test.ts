@@ -3,8 +3,8 @@
 import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
-import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
-import { constants, getPriority, tmpdir } from "node:os";
+import { readdir, writeFile } from "node:fs/promises";
+import { constants, getPriority } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -23,6 +23,7 @@ import { openNativeLibrary } from "../../../src/engine/native/native-library.ts"
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { PROGRESS_INTERVAL_MS } from "../../../src/engine/sequence/sequence-run.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { skipIf } from "../../helpers/skip.ts";
 
 const BIG = 132_049;
@@ -64,13 +65,12 @@ describe("the pool", () => {
 		return pool;
 	};
 
-	beforeEach(async () => {
-		dataDir = await mkdtemp(join(tmpdir(), "engine-"));
+	beforeEach(() => {
+		dataDir = temporaryFolder();
 		log.length = 0;
 	});
 	afterEach(async () => {
 		for (const each of open.splice(0)) await each.close();
-		await rm(dataDir, { recursive: true });
 	});
 
 	describe("asked for results", () => {

@@ -1,10 +1,8 @@
 // Tests side by side, in the test's own process: their results, and the states from which single
 // tests can resume.
 import { readdirSync, readFileSync, rmSync } from "node:fs";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import type { OverallProgress, TestKind, TestProgress } from "../../../src/engine/engine.ts";
 import { bytesToBigInt, divideByNine } from "../../../src/engine/integers/residue-bytes.ts";
@@ -20,6 +18,7 @@ import { setClock } from "../host/clock.ts";
 import { createLaneSquarer } from "../squaring/create-squarer.ts";
 import { fermatResidue, hex64, lucasLehmerResidue, powerResidue, residueBytes, seeded } from "../reference.ts";
 import { run } from "../sequence/run-sequence.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 
 const rows: readonly { exponent: number; res64: string }[] = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
@@ -82,8 +81,7 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 
 describe("tests side by side", () => {
 	let dataDir = "";
-	beforeAll(async () => void (dataDir = await mkdtemp(join(tmpdir(), "lanes-"))));
-	afterAll(() => rm(dataDir, { recursive: true }));
+	beforeAll(() => void (dataDir = temporaryFolder()));
 	afterEach(() => void vi.restoreAllMocks());
 
 	it("give each exponent its own residue, though their tests differ in length; an apparent prime is tested again", async () => {

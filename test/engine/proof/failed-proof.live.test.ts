@@ -3,8 +3,7 @@
 // Also: a stop reports what it could not save, and a test with a proof gets to its end in jobs that
 // are each too short for any of its stages.
 import { hash } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { type Adoption, adoptTest } from "../../../src/engine/adopt-test.ts";
@@ -20,6 +19,7 @@ import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
 import { residueBytes } from "../reference.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { referenceAccepts } from "./reference-proof.ts";
 import { squarers } from "./verify-in-process.ts";
 
@@ -33,15 +33,14 @@ let dataDir = "";
 let log: string[] = [];
 let failedSaves: string[] = [];
 let squarings = 0;
-beforeEach(async () => {
-	dataDir = await mkdtemp(join(tmpdir(), "failed-proof-"));
+beforeEach(() => {
+	dataDir = temporaryFolder();
 	log = [];
 	failedSaves = [];
 	squarings = 0;
 });
 afterEach(async () => {
 	vi.restoreAllMocks();
-	await rm(dataDir, { recursive: true });
 });
 
 const residuePath = (iteration: number): string =>

@@ -1,10 +1,9 @@
 // The engine's proofs, from the first stored residue to the file, checked by the reference
 // verifier, also after stops and damage.
 import { cpSync, rmSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import type { ResidueResult } from "../../../src/engine/engine.ts";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
@@ -14,14 +13,14 @@ import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { Prover } from "../../../src/engine/proof/prover.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { referenceAccepts, encodeProof, referenceProof } from "./reference-proof.ts";
 import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";
 
 let dataDir = "";
-beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "proofs-"))));
-afterEach(() => rm(dataDir, { recursive: true }));
+beforeEach(() => void (dataDir = temporaryFolder()));
 
 function mersenne(exponent: number, power: number) {
 	return { number: `M${exponent}`, modulus: (1n << BigInt(exponent)) - 1n, squarings: exponent, power };

@@ -1,14 +1,14 @@
 import { spawnSync } from "node:child_process";
-import { mkdir, mkdtemp, readdir, readFile, rm, truncate, utimes, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, rm, truncate, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { withChecksum } from "../../../src/engine/checksums.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "../../../src/engine/saves/save-file.ts";
 import { removeFinishedSaves, removeOldFiles, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { savedBounds, SaveStore } from "../../../src/engine/saves/saves.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
 import { skipFor } from "../../helpers/skip.ts";
@@ -74,11 +74,10 @@ describe("the saves of a test", () => {
 	const path = (name: string) => join(folder, name);
 	const readIteration = async () => (await open().read({ exponent: EXPONENT, kind: "PRP" }))?.state.current.iteration;
 
-	beforeEach(async () => {
-		folder = join(await mkdtemp(join(tmpdir(), "saves-")), "tests");
+	beforeEach(() => {
+		folder = join(temporaryFolder(), "tests");
 		warnings.length = 0;
 	});
-	afterEach(() => rm(join(folder, ".."), { recursive: true }));
 
 	it("are limited to the last two, of which the latest is read", async () => {
 		expect(await readIteration()).toBeUndefined();
@@ -253,17 +252,13 @@ describe("the saves of a test", () => {
 });
 
 it("finds the bounds of a P-1 that has begun, in either stage", async () => {
-	const dataDir = await mkdtemp(join(tmpdir(), "bounds-"));
-	try {
-		expect(savedBounds(dataDir, 521)).toBeUndefined();
-		await mkdir(join(dataDir, "tests"));
-		for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"]) {
-			await writeFile(join(dataDir, "tests", name), "");
-		}
-		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100 });
-		await writeFile(join(dataDir, "tests", "M521-p-1-100-3000.save"), "");
-		expect(savedBounds(dataDir, 521)).toEqual({ b1: 100, b2: 3_000 });
-	} finally {
-		await rm(dataDir, { recursive: true });
+	const dataDir = temporaryFolder();
+	expect(savedBounds(dataDir, 521)).toBeUndefined();
+	await mkdir(join(dataDir, "tests"));
+	for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"]) {
+		await writeFile(join(dataDir, "tests", name), "");
 	}
+	expect(savedBounds(dataDir, 521)).toEqual({ b1: 100 });
+	await writeFile(join(dataDir, "tests", "M521-p-1-100-3000.save"), "");
+	expect(savedBounds(dataDir, 521)).toEqual({ b1: 100, b2: 3_000 });
 });

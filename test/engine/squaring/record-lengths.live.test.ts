@@ -1,8 +1,7 @@
 // The transform lengths for exponents of record size.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { VARIANTS } from "../../../src/engine/kernel/variants.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
@@ -11,6 +10,7 @@ import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { LENGTHS } from "../../../src/engine/transform/shape.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 
 const K = 1024;
@@ -35,8 +35,7 @@ test("only a test with Gerbicz's check does without the safety margin", async ()
 });
 
 test("a plan of 1.2.0 that chose 8400K words does no harm, and the residue is the same", async () => {
-	const dataDir = mkdtempSync(join(tmpdir(), "gimps-lengths-"));
-	onTestFinished(() => rmSync(dataDir, { recursive: true }));
+	const dataDir = temporaryFolder();
 	const run = async (exponent: number, options: object) => {
 		const engine = await createEngine({ workers: 1, threads: 1, dataDir, nice: 0 });
 		return engine.test(exponent, { kind: "PRP", factorFirst: false, ...options }).finally(() => engine.close());

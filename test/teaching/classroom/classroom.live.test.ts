@@ -2,10 +2,9 @@
 // what the page shows.
 import { once } from "node:events";
 import { existsSync, readFileSync, watch } from "node:fs";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { duplexPair } from "node:stream";
 import { setImmediate } from "node:timers/promises";
@@ -15,6 +14,7 @@ import { sendMessage } from "../../../src/teaching/classroom/lines.ts";
 import type { StudentMessage } from "../../../src/teaching/classroom/messages.ts";
 import type { Program } from "../../../src/teaching/classroom/programs.ts";
 import { Relay } from "../../../src/teaching/classroom/relay.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
@@ -73,14 +73,13 @@ async function joinClass(
 }
 
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "gimps-classroom-"));
+	folder = temporaryFolder();
 	classroom = await openClass();
 });
 
 afterEach(async () => {
 	for (const socket of sockets.splice(0)) socket.destroy();
 	await classroom.close();
-	await rm(folder, { recursive: true, force: true });
 });
 
 test("two students with the same name keep their ids when they return in another order, even after the teacher's program restarts", async () => {

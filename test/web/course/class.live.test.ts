@@ -1,8 +1,7 @@
 // A class in which nobody installs anything: students open the link, write `respond` in the page,
 // and their tabs are nodes of the class's network.
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -11,6 +10,7 @@ import type { NodeState } from "../../../src/status/node-state.ts";
 import { sendMessage } from "../../../src/teaching/classroom/lines.ts";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
 import { solutionOf, startOf } from "../../../src/teaching/exercise/functions.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
@@ -31,7 +31,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 	const write = (page: Page, code: string): Promise<void> => page.getByRole("textbox", { name: "respond" }).fill(code);
 
 	const start = async () => {
-		folder = await mkdtemp(join(tmpdir(), "gimps-class-"));
+		folder = temporaryFolder();
 		const ports = {
 			"base-port": await freePorts(PORT_OFFSET + 3),
 			http: await freePorts(),
@@ -47,7 +47,6 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 	const stop = async () => {
 		await browser?.close();
 		await teacher?.end("SIGTERM");
-		await rm(folder, { recursive: true, force: true });
 	};
 
 	beforeAll(start);

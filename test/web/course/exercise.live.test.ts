@@ -1,7 +1,6 @@
 // The exercise, in the file that `gimps-node page` writes and on a cluster's page: a visitor fills
 // in the function, and the rules are ticked off.
-import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
@@ -11,9 +10,9 @@ import { TestBed } from "../../helpers/test-bed.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../browser.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
-const file = join(folder, "gossip.html");
 const bed = new TestBed();
+const folder = bed.folder();
+const file = join(folder, "gossip.html");
 const SOLUTION = readFileSync(new URL("../../teaching/judge/solutions/respond.ts", import.meta.url), "utf8")
 	.replace(/^import type.*\n/m, "")
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
@@ -56,7 +55,6 @@ describe("the exercise", skipFor(noBrowser), () => {
 	afterAll(async () => {
 		await browser?.close();
 		await bed.close();
-		rmSync(folder, { recursive: true });
 	});
 
 	test("is in a file below 345 KB", () => {

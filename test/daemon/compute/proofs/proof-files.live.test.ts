@@ -1,9 +1,8 @@
 // Proof files on a real disk: they are sent and received in pieces, stored if there is room, and verified.
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readdir, readFile, symlink, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Input } from "../../../../src/search/core/events.ts";
 import { ProofFiles } from "../../../../src/daemon/compute/proofs/proof-files.ts";
 import { EngineError, type ProofVerdict } from "../../../../src/engine/engine.ts";
@@ -12,6 +11,7 @@ import { bytesOfTest } from "../../../../src/engine/proof-space.ts";
 import { freeDiskBytes } from "../../../../src/platform/resources.ts";
 import { PROOF_PIECE_BYTES } from "../../../../src/search/limits.ts";
 import type { ProofAuthor, StoredProofs } from "../../../../src/search/shared/events.ts";
+import { temporaryFolder } from "../../../helpers/clean-up.ts";
 import { diskSkipReason, SmallDisk } from "../../../helpers/small-disk.ts";
 import { until } from "../../../helpers/until.ts";
 import { skipFor } from "../../../helpers/skip.ts";
@@ -47,11 +47,10 @@ let inputs: Input[] = [];
 let stored: StoredProofs;
 let failures: string[] = [];
 
-beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "proofs-"));
+beforeEach(() => {
+	folder = temporaryFolder();
 	[inputs, failures] = [[], []];
 });
-afterEach(() => rm(folder, { recursive: true }));
 
 function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9, options = {}): ProofFiles {
 	const verifyProof = (): Promise<ProofVerdict> =>
