@@ -1,4 +1,5 @@
 // Real nodes with common mistakes in their options: the cause is reported, and fixing it is enough.
+// test/simulation/duplicate-ids.test.ts has the cases in which a third node finds a duplicate id.
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -8,11 +9,9 @@ import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import type { RunningNode, TestBed } from "../../helpers/test-bed.ts";
 import { test } from "../../helpers/test-with-bed.ts";
-import { until } from "../../helpers/until.ts";
 
 const addressAt = async (node: RunningNode, port: number) =>
 	(await node.state()).addresses!.find(({ address }) => address === `127.0.0.1:${port}`);
-const count = (node: RunningNode, msg: string) => node.log.filter((line) => line.msg === msg).length;
 
 async function status(bed: TestBed, node: RunningNode, ...args: string[]): Promise<string> {
 	const command = bed.run(["status", node.url, ...args]);
@@ -58,41 +57,6 @@ test.concurrent("connects once a peer with the same id gets another", async ({ b
 	await twin.end("SIGTERM");
 	await bed.node(["--id", "8", "--port", String(twin.port)]);
 	await node.logged("link opened", { peer: 8 });
-});
-
-test.concurrent.for(["shared", "alone"])(
-	"both ends warn once about a taken id (--search %s)",
-	async (search, { bed, expect }) => {
-		const seed = await bed.node(["--search", search]);
-		const args = ["--search", search, "--id", "7", "--peers", String(seed.port)];
-		const first = await bed.node(args);
-		await first.logged("link opened");
-		const second = await bed.node(args);
-		await until("it has tried three times", () => count(second, "link closed") >= 3);
-		await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ cause: "duplicate-id" });
-		expect([seed, first, second].map((node) => count(node, "duplicate id"))).toEqual([1, 0, 1]);
-		await first.end("SIGTERM");
-		await expect.poll(() => addressAt(second, seed.port)).toMatchObject({ state: "connected" });
-	},
-);
-
-test.concurrent("reports two configured peers that share an id", async ({ bed, expect }) => {
-	const twins = await Promise.all([bed.node(["--id", "7"]), bed.node(["--id", "7"])]);
-	const node = await bed.node(["--peers", twins.map(({ port }) => port).join()]);
-	await node.logged("duplicate id", { peer: 7 });
-	const loser = await until("one of them warns", () => twins.find((twin) => count(twin, "duplicate id") > 0));
-	await expect.poll(() => addressAt(node, loser.port)).toMatchObject({ cause: "duplicate-id" });
-	await loser.end("SIGTERM");
-	await bed.node(["--id", "8", "--port", String(loser.port)]);
-	await node.logged("link opened", { peer: 8 });
-});
-
-test.concurrent("does not mistake two addresses of one node for a duplicate id", async ({ bed, expect }) => {
-	const peer = await bed.node();
-	const node = await bed.node(["--peers", `${peer.port},localhost:${peer.port}`]);
-	await node.logged("link closed", { still_linked: true });
-	expect((await node.state()).addresses!.map(({ state }) => state)).toEqual(["connected", "connected"]);
-	expect(count(node, "duplicate id") + count(peer, "duplicate id")).toBe(0);
 });
 
 test.concurrent("logs remembered peers, and --forget-peers drops them but keeps the key", async ({ bed, expect }) => {
