@@ -1,5 +1,5 @@
-// Real daemons that search together: they divide the work, have the same correct results, and lose
-// nothing if one is killed.
+// Real daemons that search together: they divide the work, and have the same correct results.
+// test/simulation/restarted-nodes.test.ts has a node that is killed, and one without workers.
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
@@ -72,41 +72,6 @@ class NodeGroup {
 	}
 }
 
-function batchIds(batches: readonly Batch[]): string[] {
-	return batches.map(({ key, seq, sig }) => `${key} ${seq} ${sig}`).sort();
-}
-
-test.concurrent("a node without workers has the results of the others, also after a restart, and ends with them", async () => {
-	const port = await freePorts(2);
-	const range = [
-		"--data-dir",
-		bed.folder(),
-		"--from",
-		"9000",
-		"--to",
-		"9300",
-		"--nice",
-		"0",
-		"--generate-every",
-		"0",
-		"--http",
-		"0",
-	];
-	const startWatcher = (more: readonly string[] = []): DaemonProcess =>
-		bed.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
-	const searcher = bed.run(["--port", String(port), ...range]);
-	await searcher.logged("range settled");
-	const first = await startWatcher().listening();
-	await until("it has all results", async () => (await first.state()).search.frontier === null);
-	expect((await first.state()).search.settled).toMatchObject({
-		disputed: 0,
-		tested: expect.toSatisfy((count) => count > 5),
-	});
-	await first.end("SIGTERM");
-	expect(await startWatcher(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
-	await searcher.end("SIGTERM");
-});
-
 test.concurrent("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
 	const group = new NodeGroup(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
@@ -135,31 +100,6 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 	expect(compared.length).toBeGreaterThan(3);
 	for (const [exponent, ours, theirs] of compared) expect(ours, `M${exponent}`).toEqual(theirs);
 });
-
-test.concurrent(
-	"a killed node keeps its identity and its published results, and continues",
-	{ tags: "long" },
-	async () => {
-		const search = ["--from", "20000", "--to", "20600", "--throttle", "25", "--exit-when-done"];
-		const group = new NodeGroup(await freePorts(2), search, FAST_TIMERS);
-		const one = group.start(0);
-		const two = group.start(1);
-		const key = (await two.logged("listening"))["key"];
-		await one.logged("key known", { key });
-		await two.end("SIGKILL");
-		const published = batchIds(group.batches(0).filter((batch) => batch.key === key));
-		expect(published.length).toBeGreaterThan(0);
-		expect(batchIds(group.batches(1))).toEqual(expect.arrayContaining(published));
-		const again = group.start(1);
-		expect((await again.logged("listening"))["key"]).toBe(key);
-		expect(await Promise.all([one.ended, again.ended])).toEqual([
-			{ code: 0, signal: null },
-			{ code: 0, signal: null },
-		]);
-		expect(group.exponents(0)).toEqual(group.exponents(1));
-		for (const node of [one, again]) expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
-	},
-);
 
 test.concurrent("a restarted node knows its largest prime, and ends at once if its range is done", async () => {
 	const group = new NodeGroup(await freePorts(1), ["--from", "9600", "--to", "9999"]);
