@@ -93,11 +93,11 @@ export class MessageLog {
 		increment(this.counts.messages_sent, type);
 	}
 
-	/** Lists the primes that were accepted before a restart. In `acceptedPrimes`, a missing time becomes `startedAt`. */
+	/** Lists the primes that were accepted before a restart. In `acceptedPrimes`, they carry the node's start time. */
 	restore(primes: readonly RestoredPrime[], startedAt: number): void {
 		for (const { exponent, finder, isTested: tested, acceptedAt } of primes.slice(-MAX_LISTED_PRIMES)) {
 			const agreed = acceptedAt === undefined ? null : acceptedAt / 1_000;
-			this.acceptedPrimes.push({ exponent, finder, timestamp: agreed ?? startedAt });
+			this.acceptedPrimes.push({ exponent, finder, timestamp: startedAt });
 			this.#restored.push({ exponent, finder, agreed, tested, messages: [] });
 		}
 	}

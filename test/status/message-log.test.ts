@@ -59,6 +59,20 @@ test("a later record of the same exponent corrects its finder", () => {
 	]);
 });
 
+test("a restored prime has the start time in `discoveries`, and its stored time in `restored`", () => {
+	const messageLog = new MessageLog();
+	const prime = { finder: 5001, isTested: true };
+	messageLog.restore(
+		[
+			{ ...prime, exponent: 3 },
+			{ ...prime, exponent: 5, acceptedAt: 7_000 },
+		],
+		100,
+	);
+	expect(messageLog.acceptedPrimes.map(({ timestamp }) => timestamp)).toEqual([100, 100]);
+	expect(messageLog.finds(0, false).restored?.map(({ agreed }) => agreed)).toEqual([null, 7]);
+});
+
 test("digits of Mersenne numbers", () => {
 	for (const exponent of [2, 3, 5, 7, 13, 127, 521, 4_423]) {
 		expect(mersenneDigits(exponent)).toBe(String(2n ** BigInt(exponent) - 1n).length);
