@@ -1,6 +1,6 @@
 /** @module-tag long */
 // Interpreters that start from the same snapshot.
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { readPython, startInterpreter } from "../../src/respond/interpreter.ts";
 import { Python } from "../../src/respond/python/python-respond.ts";
 import { ModelNode } from "../../src/teaching/exercise/model-node.ts";
@@ -19,6 +19,14 @@ it("each node draws its own random numbers", async () => {
 		python.load(DRAWS, "respond.py", undefined, Infinity)(new ModelNode(id, [], 0, Math.random).state(0), ping);
 	}
 	expect(printed.size).toBe(12);
+});
+
+it("Python has the machine's time zone, not the snapshot's", async () => {
+	vi.stubEnv("TZ", "Europe/Berlin");
+	onTestFinished(() => void vi.unstubAllEnvs());
+	const zone = (await startInterpreter(() => {})).runPython(`import time
+str([time.timezone, time.altzone, time.daylight, time.tzname, time.strftime("%H %Z", time.localtime(0))])`);
+	expect(zone).toBe("[-3600, -7200, 1, ('UTC+0100', 'UTC+0200'), '01 UTC+0100']");
 });
 
 it("the snapshot, which is published, does not name the script that built it", async () => {
