@@ -134,9 +134,12 @@ test.concurrent("a restart keeps the times of primes, and forgets a visitor", as
 	const stoppedAt = Date.now() / 1_000;
 	// Releases up to 1.9.0 stored no time.
 	edit("UPDATE primes SET message = json_remove(message, '$.acceptedAt') WHERE exponent = 3");
-	const { discoveries } = await (await start()).state();
-	expect(discoveries.map(({ exponent, timestamp }) => [exponent, timestamp < stoppedAt])).toEqual([
-		[3, false],
-		[5, true],
-	]);
+	const second = await start();
+	expect((await second.state()).discoveries.map(({ timestamp }) => timestamp > stoppedAt)).toEqual([true, true]);
+	expect(await (await fetch(`${second.url}/finds`)).json()).toMatchObject({
+		restored: [
+			{ exponent: 3, agreed: null },
+			{ exponent: 5, agreed: expect.toSatisfy((agreed: number) => agreed > 0 && agreed < stoppedAt) },
+		],
+	});
 });
