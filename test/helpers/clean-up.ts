@@ -35,8 +35,8 @@ export function cleanUp(): void {
 	// A process can start another one until it is dead, so the list is read again.
 	for (let left = ownProcesses(); left.length > 0; left = ownProcesses()) killAndWait(left);
 	// Without /proc, a last write can still be under way.
-	for (const folder of folders.splice(0))
-		rmSync(folder, { recursive: true, force: true, maxRetries: HAS_PROC ? 0 : 5 });
+	const maxRetries = HAS_PROC ? 0 : 5;
+	for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true, maxRetries });
 }
 
 function ownProcesses(): number[] {

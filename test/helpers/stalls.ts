@@ -20,8 +20,7 @@ export function setup(): (() => void) | undefined {
 	if (process.env["GIMPS_STALLS"] !== "1") return undefined;
 	const home = attempt(() => cgroupOf(process.pid), undefined);
 	const frozen = home && attempt(() => mkdtempSync(join(home, "gimps-stalls-")), undefined);
-	if (!home || !frozen)
-		throw new Error("GIMPS_STALLS needs a control group that it can write to: run as root on Linux");
+	if (!home || !frozen) throw new Error("GIMPS_STALLS cannot create a control group: run it as root on Linux");
 	writeFileSync(join(frozen, "cgroup.freeze"), "1");
 	const stalledUntil = new Map<number, number>();
 

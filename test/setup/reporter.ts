@@ -22,8 +22,9 @@ export default class Reporter extends DefaultReporter {
 		const { state, errors } = test.result();
 		if (state !== "failed" || this.isTTY) return;
 		this.log(`FAILED ${test.module.relativeModuleId} > ${test.fullName}`);
-		for (const { stack, message, diff } of errors) {
-			for (const text of [stack ?? message, diff]) if (text) this.log(text.slice(0, MAX_PREVIEW_LENGTH));
+		for (const { stack, message, cause, diff } of errors) {
+			const texts = [stack ?? message, cause?.message, diff];
+			for (const text of texts) if (text) this.log(text.slice(0, MAX_PREVIEW_LENGTH));
 		}
 	}
 

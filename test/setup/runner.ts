@@ -1,7 +1,10 @@
-// Adapts vitest's runner in five ways. Properties and Math.random() get a fixed seed. Live tests get
-// the tag `long`, except the smoke tests. Tests that --tags-filter leaves out are not reported, so that "skipped"
-// always means that this machine cannot run a test. Each file reports its CPU time. No process or
-// temporary folder outlives its file.
+// Adapts vitest's runner:
+// - Properties and Math.random() get a fixed seed.
+// - Live tests get the tag `long`, except the smoke tests.
+// - Tests that --tags-filter leaves out are not reported, so "skipped" always means that this machine cannot run a test.
+// - Tests that share what a beforeAll() has started keep their order under --sequence.shuffle.
+// - No process or temporary folder outlives its file.
+// - Each file reports its CPU time.
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { configureGlobal } from "fast-check";
@@ -38,6 +41,7 @@ export default class Runner extends TestRunner {
 
 	override onBeforeRunSuite(suite: RunnerTestSuite): Promise<void> {
 		seedFor(suite);
+		if (hasSharedState(suite)) suite.shuffle = false;
 		return super.onBeforeRunSuite(suite);
 	}
 
@@ -71,6 +75,11 @@ function cpuMs(): number {
 /** A test gets the same numbers whether it runs alone or after others. */
 function seedFor({ fullName }: RunnerTask): void {
 	Math.random = new SeededRandom(crc32(`${SEED} ${fullName}`)).next;
+}
+
+function hasSharedState(suite: RunnerTestSuite): boolean {
+	const isShared = TestRunner.getSuiteHooks(suite).beforeAll.length > 0;
+	return isShared || (suite !== suite.file && hasSharedState(suite.suite ?? suite.file));
 }
 
 function selected(tasks: readonly RunnerTask[]): RunnerTask[] {
