@@ -35,11 +35,7 @@ function createNetwork(seed: number, search: "shared" | "alone" = "shared") {
 		daemon.up();
 		return node;
 	};
-	/** Runs for SETTLE_MS, or until the condition holds. */
-	const settle = (condition = () => false): void => {
-		const end = clock.now + SETTLE_MS;
-		while (clock.now < end && !condition()) clock.runUntil(clock.now + 500);
-	};
+	const settle = (): void => clock.runUntil(clock.now + SETTLE_MS);
 	return { start, settle };
 }
 
@@ -52,9 +48,7 @@ it.for((["shared", "alone"] as const).flatMap((search) => seeds.map((seed) => ({
 		settle();
 		const second = start(5_003, TWINS_ID, [addressOf(hub.port)]);
 		settle();
-		// A redial clears the cause, and not every rejection sets it again.
-		settle(() => second.addresses()[0]!.failure?.cause === "duplicate-id");
-		expect(second.addresses()).toMatchObject([{ failure: { cause: "duplicate-id" } }]);
+		expect(second.addresses()).toMatchObject([{ state: "failed", failure: { cause: "duplicate-id" } }]);
 		expect([hub, first, second].map(({ warnings }) => warnings)).toEqual([1, 0, 1]);
 		first.stop();
 		settle();

@@ -16,7 +16,7 @@
 // - While all configured peers are connected, links to learned addresses beyond the target are dropped.
 import { isLoopback, isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
 import type { StoredPeer } from "../events.ts";
-import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
+import { MAX_REDIAL_DELAY_MS, PROBATION_MS } from "../limits.ts";
 import { AddressHistory } from "./address-history.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
@@ -58,11 +58,6 @@ const MISCONFIGURED_PAUSE_MS = 2_500;
  * may correct the id.
  */
 const OWN_ID_PAUSE_MS = 20_000;
-/**
- * A link to a configured peer must last this long before a link to a learned peer is dropped in its favour, because the
- * configured peer may still reject the connection.
- */
-const PROBATION_MS = 3_000;
 /**
  * A new node replaces its oldest link to a learned address with a random one ("rotation") after each of these pauses.
  * It stops after five, so that the topology settles.

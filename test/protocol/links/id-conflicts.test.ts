@@ -87,6 +87,37 @@ it("a node whose id is rejected warns once, and redials ever more slowly", () =>
 	expect(node.events("duplicate-id")).toMatchObject([{ peer: 5000, address: ADDRESS }]);
 });
 
+describe("the redial of an address that has rejected this node's id", () => {
+	const REJECTED = { state: "failed", failure: { cause: "duplicate-id" } };
+
+	function redial() {
+		const node = new ScriptedNode({ ...NO_WORK, peers: [ADDRESS] });
+		const dial = { direction: "dialled", address: ADDRESS, id: ID } as const;
+		const first = node.open(dial);
+		first.send("PONG", null, { msg_id_taken: true });
+		first.close();
+		node.msUntil(() => dialsOf(node).length === 2);
+		const { link } = node.open(dial);
+		const breakLink = () => node.feed({ type: "closed", link, reason: "ECONNRESET" });
+		return { node, breakLink, address: () => node.core.addresses(node.now)[0] };
+	}
+
+	it("keeps the diagnosis, even if a reset discards the next rejection", () => {
+		const { breakLink, address } = redial();
+		expect(address()).toMatchObject(REJECTED);
+		breakLink();
+		expect(address()).toMatchObject(REJECTED);
+	});
+
+	it("drops the diagnosis once its link has lasted", () => {
+		const { node, breakLink, address } = redial();
+		node.pass(3 * SECOND);
+		expect(address()).toMatchObject({ state: "connected", failure: null });
+		breakLink();
+		expect(address()).toMatchObject({ state: "failed", failure: { cause: "unknown" } });
+	});
+});
+
 it("a rejection is ignored if this node's own second link has caused it", () => {
 	const node = new ScriptedNode({ ...NO_WORK, id: 9_000, peers: [ADDRESS] });
 	node.connect({ id: ID });
