@@ -2,6 +2,7 @@
 // Whole nodes that share an id, and a third node that they both connect to. test/protocol/links/id-conflicts.test.ts
 // tests each end on its own.
 import { expect, it } from "vitest";
+import { FIRST_MESSAGE_TIMEOUT_MS } from "../../src/protocol/limits.ts";
 import { Clock } from "../../src/simulation/clock.ts";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { Connections } from "./connections.ts";
@@ -26,16 +27,18 @@ function createNetwork(seed: number, search: "shared" | "alone" = "shared") {
 		const node = {
 			port,
 			warnings: 0,
+			timeouts: 0,
 			stop: () => daemon.stop(),
 			addresses: () => daemon.core.addresses(clock.now).filter(({ source }) => source === "configured"),
 		};
 		daemon.onOutput = (output) => {
 			if (output.type === "event" && output.event === "duplicate-id") node.warnings++;
+			if (output.type === "close-link" && output.reason === "silent") node.timeouts++;
 		};
 		daemon.up();
 		return node;
 	};
-	const settle = (): void => clock.runUntil(clock.now + SETTLE_MS);
+	const settle = (ms = SETTLE_MS): void => clock.runUntil(clock.now + ms);
 	return { start, settle };
 }
 
@@ -73,10 +76,19 @@ it.for(seeds)("of two configured peers with one id, the rejected one connects wi
 });
 
 it.for(seeds)("two addresses of one node are not taken for a duplicate id (seed %i)", (seed) => {
-	const { start, settle } = createNetwork(seed);
-	const peer = start(5_002, 5_002);
-	const node = start(5_001, 5_001, [addressOf(peer.port), `localhost:${peer.port}`]);
-	settle();
-	expect(node.addresses()).toMatchObject([{ state: "connected" }, { state: "connected" }]);
-	expect([node.warnings, peer.warnings]).toEqual([0, 0]);
+	const BOTH_CONNECTED = [{ state: "connected" }, { state: "connected" }];
+	// Either end may close the second link, but only a timeout at the dialling end makes that node judge the address.
+	for (let round = 0, hasJudged = false; !hasJudged; round++) {
+		expect(round, "rounds without a timeout at the dialling end").toBeLessThan(50);
+		const { start, settle } = createNetwork(50 * seed + round);
+		const peer = start(5_002, 5_002);
+		const node = start(5_001, 5_001, [addressOf(peer.port), `localhost:${peer.port}`]);
+		// Look right after the timeout, because a redial could clear a wrong diagnosis.
+		settle(FIRST_MESSAGE_TIMEOUT_MS + 2_000);
+		hasJudged = node.timeouts > 0;
+		expect(node.addresses()).toMatchObject(BOTH_CONNECTED);
+		settle();
+		expect(node.addresses()).toMatchObject(BOTH_CONNECTED);
+		expect([node.warnings, peer.warnings]).toEqual([0, 0]);
+	}
 });
