@@ -36,18 +36,19 @@ interface SearchReportOptions {
 	readonly from: number;
 	readonly to: number | null;
 	readonly now: () => number;
+	readonly cacheMs?: number | undefined;
 }
 
 /**
  * Returns a function that computes the `search` field of GET /state. The computation is expensive, so its result is
- * cached for a second.
+ * cached, by default for a second.
  */
 export function createSearchReport(options: SearchReportOptions): () => SearchState {
 	let state = NO_SEARCH;
 	let computedAt = Number.NEGATIVE_INFINITY;
 	return () => {
 		const now = options.now();
-		if (now - computedAt < CACHE_MS) return state;
+		if (now - computedAt < (options.cacheMs ?? CACHE_MS)) return state;
 		computedAt = now;
 		state = computeState(now, options);
 		return state;
