@@ -4,7 +4,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 import type { NodeState } from "../../src/status/node-state.ts";
-import { until } from "./until.ts";
+import { TIMEOUT_MS, until } from "./until.ts";
 
 export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The built program, which test/setup/build.ts updates first. */
@@ -74,6 +74,8 @@ export class DaemonProcess {
 	stderr = "";
 	/** Tests poll the log often, so each line is parsed only once. */
 	#parsed = { length: 0, log: [] as LogLine[] };
+	/** Set once the process has ended and all its output has been read. */
+	#ending: Ended | undefined;
 
 	constructor(
 		args: readonly string[],
@@ -94,7 +96,7 @@ export class DaemonProcess {
 		const exit = new Promise<Ended>((resolve, reject) => {
 			this.child.once("error", reject).once("exit", (code, signal) => resolve({ code, signal }));
 		});
-		this.ended = Promise.all([exit, ...read]).then(([ended]) => ended);
+		this.ended = Promise.all([exit, ...read]).then(([ended]) => (this.#ending = ended));
 	}
 
 	get pid(): number {
@@ -114,15 +116,17 @@ export class DaemonProcess {
 		return [...this.#parsed.log];
 	}
 
-	/** Waits for the first log line with this text and these fields. */
+	/** Waits for the first log line with this text and these fields. Rejects with its stderr if it ends without one. */
 	logged(msg: string, fields: Readonly<Record<string, unknown>> = {}): Promise<LogLine> {
-		return until(`the log contains "${msg}" ${JSON.stringify(fields)}`, () => {
-			const found = this.log.find(
-				(line) => line.msg === msg && Object.entries(fields).every(([name, value]) => line[name] === value),
-			);
-			if (found === undefined && this.hasEnded) throw new Error(`it ended; stderr: ${this.stderr}`);
-			return found;
-		});
+		const matches = (line: LogLine): boolean =>
+			line.msg === msg && Object.entries(fields).every(([name, value]) => line[name] === value);
+		const whyAborted = (): string | undefined => {
+			// Output can arrive between the check and this call.
+			if (this.#ending === undefined || this.log.some(matches)) return undefined;
+			return `it ended with ${this.#ending.code ?? this.#ending.signal}; stderr: ${this.stderr}`;
+		};
+		const what = `the log contains "${msg}" ${JSON.stringify(fields)}`;
+		return until(what, () => this.log.find(matches), TIMEOUT_MS, whyAborted);
 	}
 
 	/** Waits for this text on stderr. Rejects with its stderr if it ends without it. */
