@@ -73,11 +73,14 @@ describe("a foreign peer", () => {
 	test("is not answered while the node is asleep, and appears in the message log", async () => {
 		const peer = await bed.peer(node, 40_003);
 		expect((await node.post("sleep")).status).toBe(200);
-		expect((await node.state()).awake).toBe(false);
-		const before = peer.received.length;
+		const { awake, msg_id: nextId } = await node.state();
+		expect(awake).toBe(false);
 		peer.send("PING");
 		await node.state();
-		expect(peer.received).toHaveLength(before);
+		// Messages from before the sleep may still arrive. They have lower ids.
+		expect(
+			peer.received.filter(({ msg_originator, msg_id }) => msg_originator === node.port && msg_id >= nextId),
+		).toEqual([]);
 		expect((await node.post("wake_up")).status).toBe(200);
 		await peer.ping();
 		const entries = (await (await fetch(`${node.url}/message_log`)).json()) as readonly object[];

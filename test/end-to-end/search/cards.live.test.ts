@@ -121,6 +121,7 @@ it("resume tries a paused program, and a result waits until its proof can be sto
 	standIn.setFault("no device");
 	const node = await start();
 	await node.logged("program paused");
+	// The fault must outlast the command: the program stays paused only while its automatic retries fail.
 	expect(await command("resume")).toBe("the node is retrying PrMers\n");
 
 	const nodeFolder = readdirSync(dataDir).find((name) => name.startsWith("node-"))!;

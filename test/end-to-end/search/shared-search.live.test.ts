@@ -3,6 +3,7 @@
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
+import { setMarker } from "../../../src/control/markers.ts";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import { recordsOf } from "../../../src/search/batch.ts";
@@ -49,9 +50,13 @@ class NodeGroup {
 		return bed.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more], { env: this.#env });
 	}
 
+	folderOf(index: number): string {
+		return join(this.folder, `node-${this.#first + index}`);
+	}
+
 	/** The signed batches in the database of a node. */
 	batches(index: number): Batch[] {
-		const reader = new DatabaseReader(join(this.folder, `node-${this.#first + index}`));
+		const reader = new DatabaseReader(this.folderOf(index));
 		try {
 			return [...reader.batches()].filter(({ seq }) => seq > 0);
 		} finally {
@@ -74,8 +79,11 @@ class NodeGroup {
 
 test.concurrent("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
 	const group = new NodeGroup(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
-	// The second node must find the first one at once, since tests before that would be done twice.
+	// Both are paused until they are connected, or the first could finish the range and exit alone.
+	for (const index of [0, 1]) setMarker(group.folderOf(index), "paused", true);
 	const [one, two] = [await group.start(0).listening(), group.start(1)];
+	for (const node of [one, two]) await node.logged("link opened");
+	for (const index of [0, 1]) setMarker(group.folderOf(index), "paused", false);
 	expect(await Promise.all([one.ended, two.ended])).toEqual([
 		{ code: 0, signal: null },
 		{ code: 0, signal: null },
