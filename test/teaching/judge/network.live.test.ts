@@ -2,17 +2,16 @@
 // flood do not.
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { afterEach, expect, test } from "vitest";
+import { expect } from "vitest";
 import { freePorts } from "../../helpers/ports.ts";
-import { TestBed } from "../../helpers/test-bed.ts";
+import type { TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
 import { findPython, localPath } from "./run-judge.ts";
-
-const bed = new TestBed();
-afterEach(() => bed.close());
 
 const LAZY_NODE = [findPython(), localPath("solutions/lazy-node.py")] as const;
 
 async function levelsOf(
+	bed: TestBed,
 	command: readonly string[],
 ): Promise<{ code: number | null; levels: { level: number; passed: boolean; yours: string }[]; saw: string[] }> {
 	// Level 9 includes the time that the judge waits for a processor. Linux shares the processors among sessions
@@ -22,8 +21,8 @@ async function levelsOf(
 	return { code, ...JSON.parse(judge.stdout) };
 }
 
-test("a node with few links and lazy push reaches all targets", async () => {
-	const { code, levels, saw } = await levelsOf([...LAZY_NODE, "{port}", "{peers}"]);
+test.concurrent("a node with few links and lazy push reaches all targets", async ({ bed }) => {
+	const { code, levels, saw } = await levelsOf(bed, [...LAZY_NODE, "{port}", "{peers}"]);
 	expect(
 		levels.filter(({ passed }) => !passed),
 		saw.join("\n"),
@@ -31,7 +30,7 @@ test("a node with few links and lazy push reaches all targets", async () => {
 	expect(code).toBe(0);
 });
 
-test("the lazy node forwards to a peer that was down when the node dialled it", async () => {
+test.concurrent("the lazy node forwards to a peer that was down when the node dialled it", async ({ bed }) => {
 	const [port, peerId] = [await freePorts(), await freePorts()];
 	// The relay accepts a connection to a node that is down, and then closes it.
 	const relay = createServer((socket) => socket.resume().end()).listen(peerId, "127.0.0.1");
@@ -47,8 +46,8 @@ test("the lazy node forwards to a peer that was down when the node dialled it", 
 	expect(restarted.primes).toMatchObject([{ msg_originator: sender.id, ttl: 0 }]);
 });
 
-test("flooding reaches all nodes, with too many messages", async () => {
-	const { code, levels, saw } = await levelsOf([
+test.concurrent("flooding reaches all nodes, with too many messages", async ({ bed }) => {
+	const { code, levels, saw } = await levelsOf(bed, [
 		process.execPath,
 		localPath("../classroom/flood-node.js"),
 		"{port}",
