@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { devNull } from "node:os";
 import { join, relative } from "node:path";
 import * as fc from "fast-check";
-import { afterAll, expect, it } from "vitest";
+import { afterAll, beforeEach, expect, it } from "vitest";
 import { isPrime } from "../../src/engine/limits.ts";
 import { residueFolder } from "../../src/engine/proof-power.ts";
 import { createEngine } from "../../src/library/engine.ts";
@@ -14,6 +14,7 @@ import { anyValue, CLEAR_MESSAGE, mostly, someOf } from "./arbitrary-values.ts";
 const dataDir = temporaryFolder();
 const log: string[] = [];
 const engine = await createEngine({ workers: 2, nice: 0, dataDir, onLog: (line) => log.push(line) });
+beforeEach(() => void log.splice(0));
 afterAll(() => engine.close());
 
 const primes = fc.nat(1_300).filter(isPrime);
@@ -135,7 +136,7 @@ it("makes a proof even if an earlier request has left a save without one", async
 	// The last save of an unconfirmed prime stays, as that of any long test does.
 	await engine.test(4_423, { kind: "PRP", confirm: false } as never);
 	expect(await engine.test(4_423, { proof: proofIn("late.proof") })).toMatchObject({ proof: { power: 3 } });
-	expect(log.splice(0).join()).toContain("is restarting");
+	expect(log.join()).toContain("is restarting");
 });
 
 it("rejects, with the result as the cause, if the proof cannot be made", async () => {
