@@ -99,7 +99,7 @@ it("shows failures for an hour, and takes no other report of the engine for one"
 	write("engine", { engine: "M11: cannot save: disk full", kind: "save-failed" });
 	write("proof-failed", { reason: "no room" });
 	expect(warnings()).toMatch(/^A test failed.*out of memory\nA save failed.*disk full\nA proof.*no room$/);
-	expect(warnings({ now: 2 * HOUR_MS })).toBe("");
+	expect(warnings({ now: performance.now() + 2 * HOUR_MS })).toBe("");
 });
 
 it("takes neither a pause nor an outside program for a stalled test", () => {
@@ -115,5 +115,5 @@ it("takes neither a pause nor an outside program for a stalled test", () => {
 	write("resumed", {});
 	expect(warnings()).toBe("");
 	write("searching", progress);
-	expect(warnings({ now: HOUR_MS })).toBe("");
+	expect(warnings({ now: performance.now() + HOUR_MS })).toBe("");
 });
