@@ -26,11 +26,15 @@ function expectSameLinks(size: number, links: number): void {
 				clock.runUntil(clock.now + random.between(0, 10_000 / size));
 				return node;
 			});
-		clock.runUntil(clock.now + 25_000);
-		const actual = nodes.flatMap((node) =>
-			node.links.filter(({ peer }) => node.port < peer!).map(({ peer }) => `${node.port}-${peer}`),
-		);
-		const differences = [...new Set(actual).symmetricDifference(new Set(expected))];
+		const linksAfter = (ms: number): Set<string> => {
+			clock.runUntil(clock.now + ms);
+			return new Set(
+				nodes.flatMap(({ port, links: own }) => own.flatMap(({ peer }) => (port < peer! ? `${port}-${peer}` : []))),
+			);
+		};
+		// A node briefly connects to each remembered peer to see whether it is back, so only lasting links count.
+		const lasting = linksAfter(23_000).intersection(linksAfter(2_000));
+		const differences = [...lasting.symmetricDifference(new Set(expected))];
 		// The first node has no --peers, so it keeps one link that it dials if it is ever alone.
 		expect(differences.join(), `run ${run}`).toMatch(/^(5001-\d+)?$/);
 		for (const node of nodes) stored.set(node.port, node.peersToStore);
