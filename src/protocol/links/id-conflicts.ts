@@ -22,12 +22,14 @@ export class IdConflicts {
 
 	/**
 	 * Diagnoses a link whose first message carries this node's own id. If the node has dialled itself, `sentOn` is the
-	 * outbound end of that same connection.
+	 * outbound end of that same connection. `isLearned` is true if the user did not name the link's address.
 	 */
-	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
+	onOwnId(link: PeerLink, sentOn: PeerLink | undefined, isLearned: boolean): void {
 		// This node has dialled itself. Only mark the outbound end, `sentOn`: it knows the dialled address, and logs the
 		// warning when the reply reaches it.
 		if (sentOn !== undefined) return void (sentOn.diagnosis = SELF);
+		// Gossip can name this node under an earlier id. It forgets such an address, so the user has nothing to correct.
+		if (link.diagnosis === SELF && isLearned) return;
 		link.diagnosis ??= duplicateId(this.#ownId, "that node has the same id as this one");
 		const { address, direction } = link.opened;
 		const { hint } = link.diagnosis;

@@ -176,6 +176,21 @@ it("another node with this node's id is not taken for the echo of a dial", () =>
 	expect(node.events("own-id-met")).toMatchObject([{ direction: "accepted" }]);
 });
 
+it.for([
+	["configured", 1],
+	["remembered", 0],
+] as const)("a %s address that leads to this node itself gets %i warnings", ([source, warnings]) => {
+	const address = "10.0.0.1:5000";
+	const node = new ScriptedNode(NO_WORK);
+	node.restart(source === "configured" ? { peers: [address] } : { restoredPeers: [{ address, id: ID }] });
+	const dialled = node.open({ direction: "dialled", address, id: 5000, answersPings: false });
+	const { msg_id } = node.of("send").at(-1)!.message;
+	node.open({ id: 5000 }).send("PING", null, { msg_id });
+	dialled.send("PONG");
+	expect(node.events("own-id-met")).toMatchObject(Array(warnings).fill({ hint: expect.stringContaining("itself") }));
+	expect(node.core.addresses(node.now).map((each) => each.source)).toEqual(warnings === 0 ? [] : ["configured"]);
+});
+
 it("a connection that claims a peer's id and then sends garbage is not a second node", () => {
 	const node = nodeWithPeer();
 	for (let attempt = 0; attempt < 2; attempt++) {
