@@ -59,7 +59,11 @@ describe("grading in the page", skipFor(noBrowser), () => {
 	test("gives the same table as the command", { timeout: 300_000 }, async () => {
 		// These take the longest, and the tests below have endless loops and patched classes, too.
 		const isSlow = (name: string): boolean => /^(a |\w loops)/.test(name);
-		const files = Object.entries(HANDED_IN).filter(([name]) => isFullSweep || !isSlow(name));
+		// The remark names the line at which the time ran out, so here the endless loop has only one.
+		const endless = solutionOf("py").replace(/^( +)if ttl > 0:/m, "$1while ttl > 0: pass\n$&");
+		const files = Object.entries({ ...HANDED_IN, "d loops.py": endless }).filter(
+			([name]) => isFullSweep || !isSlow(name),
+		);
 		const submissions = writeFolder(join(folder, "handed in"), Object.fromEntries(files));
 		const command = bed.run(["judge", "--csv", submissions], { env: QUICK_PYTHON });
 		await command.ended;
