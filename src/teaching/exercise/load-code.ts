@@ -10,9 +10,12 @@ export type Runtime = { readonly language: "js" } | { readonly language: "py"; r
 
 /**
  * Loads a student's code. Rejects if the code has a syntax error, throws while it is loaded, or defines no function.
+ * Calls `onRun` just before the code runs, so that a time limit need not include a slow compilation.
  */
-export function loadCode(code: string, runtime: Runtime): Promise<LoadedFunction> {
-	return loadSource({ code, language: runtime.language }, (text) =>
-		runtime.language === "js" ? loadJavaScript(text) : runtime.python.load(text, PYTHON_FILE),
-	);
+export function loadCode(code: string, runtime: Runtime, onRun?: () => void): Promise<LoadedFunction> {
+	return loadSource({ code, language: runtime.language }, (text) => {
+		if (runtime.language === "js") return loadJavaScript(text, {}, onRun);
+		onRun?.();
+		return runtime.python.load(text, PYTHON_FILE);
+	});
 }

@@ -176,6 +176,28 @@ describe("the exercise", skipFor(noBrowser), () => {
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
 
+	test("a device that is slow to compile the code does not make it endless, but a loop at its top level does", async () => {
+		const slow = await open();
+		// In each new worker, the first module takes longer to import than a call may take.
+		const delay = `{ const { createObjectURL: create } = URL;
+			let pauseMs = 2500;
+			const pause = () => { for (const end = performance.now() + pauseMs; performance.now() < end; ); pauseMs = 0; };
+			URL.createObjectURL = (blob) => (pause(), create(blob)); }`;
+		await slow.addInitScript(`Blob = class extends Blob {
+			constructor(parts, options) {
+				super(/javascript/.test(options?.type) ? [${JSON.stringify(delay)}, ...parts] : parts, options);
+			}
+		}`);
+		await slow.reload();
+		await slow.locator("main[aria-busy=false]").waitFor();
+		expect(await slow.getByRole("heading").allInnerTexts()).toContainEqual(
+			expect.stringContaining("forget each other"),
+		);
+		await slow.getByRole("textbox", { name: "respond" }).fill(`while (true);\n${SOLUTION}`);
+		await slow.getByText("The file never finishes loading.").waitFor();
+		await slow.context().close();
+	});
+
 	test("a failure of the worker is not blamed on the student, and the page can try again", async () => {
 		await write(`${SOLUTION}// again`);
 		await page.workers()[0]!.evaluate('addEventListener("message", () => { throw new Error("out of order"); })');

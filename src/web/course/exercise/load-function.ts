@@ -1,5 +1,5 @@
 // Loads a visitor's code in a worker, and starts Python when it is first needed.
-import { loadCode } from "../../../teaching/exercise/load-code.ts";
+import { loadCode, type Runtime } from "../../../teaching/exercise/load-code.ts";
 import { createPython } from "../../../teaching/exercise/load-source.ts";
 import type { LoadedFunction } from "../../../teaching/exercise/loaded-function.ts";
 import type { Python } from "../../../respond/python/python-respond.ts";
@@ -29,8 +29,8 @@ export async function loadFunction(
 ): Promise<LoadedFunction> {
 	const interpreter = files && (await usablePython(files));
 	sendHeartbeat = onHeartbeat;
-	onHeartbeat();
-	return loadCode(code, interpreter === null ? { language: "js" } : { language: "py", python: interpreter });
+	const runtime: Runtime = interpreter === null ? { language: "js" } : { language: "py", python: interpreter };
+	return loadCode(code, runtime, onHeartbeat);
 }
 
 async function usablePython(files: PythonFiles): Promise<Python> {

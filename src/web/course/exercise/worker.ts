@@ -70,8 +70,8 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
-	// Send the first heartbeat only after the Python interpreter has loaded. Loading takes seconds, and the first
-	// heartbeat starts the page's short timeout.
+	// Send the first heartbeat only after Python has started or JavaScript is compiled. Either can take seconds, and the
+	// first heartbeat starts the page's short timeout.
 	const load = (source: Source) =>
 		loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
 	if (command.type === "try") {
