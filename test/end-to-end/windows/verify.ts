@@ -315,7 +315,8 @@ async function searchTogether(): Promise<void> {
 		const whyFailed = (): string | undefined => (linux.exitCode ? `it ended with ${linux.exitCode}` : undefined);
 		await until("the node on Linux has ended", () => linux.exitCode === 0, TIMEOUT_MS, whyFailed);
 		const known = nodes.map(({ folder, port: which }) => {
-			const args = [CLI, "results", "--data-dir", folder, "--port", String(which)];
+			// A slow node may have found only factors. Those count at once, but do not make its key trusted.
+			const args = [CLI, "results", "--all", "--data-dir", folder, "--port", String(which)];
 			const { stdout } = spawnSync(process.execPath, args, { encoding: "utf8", maxBuffer: 2 ** 28 });
 			const results = stdout
 				.split("\n")
