@@ -1,6 +1,6 @@
 // Imitates a very busy machine without using its processors. With GIMPS_STALLS=1, this global setup stalls each process
 // of the run at random moments, vitest's workers included. So a test that waits for the wrong event, or that assumes who
-// wins a race, fails within a few runs instead of a few hundred.
+// wins a race, fails far more often.
 //
 // A stall is a stay in a frozen control group. Unlike SIGSTOP and SIGCONT, that is invisible to shells, and cannot wake
 // a process that its test has suspended.
@@ -43,15 +43,18 @@ export function setup(): (() => void) | undefined {
 	}, TICK_MS);
 
 	const end = (): void => {
-		process.off("exit", end);
+		process.off("exit", end).off("SIGINT", ignore).off("SIGTERM", ignore);
 		clearInterval(timer);
 		// A process that is exiting cannot be moved, and keeps the group busy for a moment.
 		do thaw(Infinity);
 		while (!attempt(() => removeCgroup(frozen), false));
 	};
-	process.once("exit", end);
+	// Ctrl-C arrives twice, since npm forwards it. Vitest exits on the first; the second must not kill it before end().
+	process.once("exit", end).on("SIGINT", ignore).on("SIGTERM", ignore);
 	return end;
 }
+
+function ignore(): void {}
 
 /** Does nothing if the process has ended. */
 function move(pid: number, cgroup: string): void {
