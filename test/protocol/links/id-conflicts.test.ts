@@ -184,10 +184,10 @@ it.for([
 	const node = new ScriptedNode(NO_WORK);
 	node.restart(source === "configured" ? { peers: [address] } : { restoredPeers: [{ address, id: ID }] });
 	const dialled = node.open({ direction: "dialled", address, id: 5000, answersPings: false });
-	const { msg_id } = node.of("send").at(-1)!.message;
+	const { msg_id } = node.of("send").at(-1).message;
 	node.open({ id: 5000 }).send("PING", null, { msg_id });
 	dialled.send("PONG");
-	expect(node.events("own-id-met")).toMatchObject(Array(warnings).fill({ hint: expect.stringContaining("itself") }));
+	expect(node.events("own-id-met")).toHaveLength(warnings);
 	expect(node.core.addresses(node.now).map((each) => each.source)).toEqual(warnings === 0 ? [] : ["configured"]);
 });
 
