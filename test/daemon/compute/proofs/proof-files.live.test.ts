@@ -185,6 +185,18 @@ test("a club's full relay refuses proofs and says so once, but still fetches for
 	expect(events).toEqual(["proof-disk-full"]);
 });
 
+test("a club's relay on a full disk advises more disk space", skipFor(skipReason), async () => {
+	const disk = await SmallDisk.open(folder, 256);
+	onTestFinished(() => disk.close());
+	folder = join(disk.folderFromOutside, "proofs");
+	const events: unknown[] = [];
+	const emit = (name: string, { hint }: { hint: string }) => events.push([name, hint]);
+	const files = open({}, 1e9, { workers: 0, club: { keyOf: () => undefined }, emit });
+	onTestFinished(() => files.close());
+	for (let count = 1; events.length === 0; count++) await receive(files, undefined, count);
+	expect(events).toEqual([["proof-disk-full", expect.stringContaining("add disk space")]]);
+});
+
 test.each<[object, Partial<ProofVerdict> | Error]>([
 	[{ type: "holds", res64: VERDICT.res64 }, {}],
 	[{ type: "false" }, { refusal: "it does not hold" }],
