@@ -132,7 +132,7 @@ export class Connections {
 		notifyDialler(2 * delayMs, () => {
 			if (!listenerEnd.open) {
 				this.shut(diallerEnd);
-				return from.dialFailed(address, "reset");
+				return from.dialFailed(address, "ECONNRESET");
 			}
 			diallerEnd.open = true;
 			from.opened({ link: diallerEnd.link, direction: "dialled", address, host, loopback });
@@ -198,7 +198,7 @@ export class Connections {
 		} else if (from.open && to.host.isUp) {
 			// The receiving host is up but no longer knows the connection, so the sender gets a TCP reset.
 			this.shut(from);
-			this.#reportClosed(from, to.delayMs, "reset");
+			this.#reportClosed(from, to.delayMs, "ECONNRESET");
 		}
 		this.#scheduleDelivery(to);
 	}
