@@ -60,24 +60,21 @@ try {
 }
 process.exitCode = failed === 0 ? 0 : 1;
 
-/** A failed test is repeated once, in case the machine was suspended for a moment. */
 async function runTest(what: string, act: () => Promise<string | void>): Promise<void> {
 	const started = performance.now();
 	const report = (outcome: string | void): void => {
 		const took = `${Math.round((performance.now() - started) / 1_000)} s`;
 		process.stdout.write(`Windows: ${what} (${took})${outcome ? `: ${outcome}` : ""}\n`);
 	};
-	for (const verdict of ["needed a second try", "FAILED"]) {
-		try {
-			return report(await act());
-		} catch (error) {
-			report(`${verdict}: ${error instanceof Error ? error.message : String(error)}`);
-			// All its remaining processes are ended.
-			await machine.close();
-			machine = await open();
-		}
+	try {
+		report(await act());
+	} catch (error) {
+		report(`FAILED: ${error instanceof Error ? error.message : String(error)}`);
+		failed++;
+		// All its remaining processes are ended.
+		await machine.close();
+		machine = await open();
 	}
-	failed++;
 }
 
 function check(condition: boolean, what: string): void {
