@@ -62,6 +62,17 @@ it("a refused input changes nothing, and an accepted one leaves a valid state", 
 	await fc.assert(property, { numRuns: 300 });
 });
 
+it.each([
+	["data", Object(127)],
+	["ttl", { toJSON: () => 3 }],
+	["msg_type", Object("PRIME")],
+])("a message is refused if only the JSON of its %s is valid", (field, value) => {
+	const core = createCore({ id: 1 });
+	core.handle(0, { type: "start" });
+	const message = { ...PRIME, [field]: value };
+	expect(() => core.handle(1, { type: "message", message })).toThrow(`input.message.${field} must be`);
+});
+
 it("parseLine() calls any other value a fault", async () => {
 	await fc.assert(fc.property(anyValue, (value) => void expect(parseLine(value as string).kind).toBe("fault")));
 });
