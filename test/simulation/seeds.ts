@@ -14,3 +14,8 @@ export function seedsOf(quick: Seeds, long: Seeds = quick, full: Seeds = long): 
 	const seeds = GIMPS_SEEDS === undefined ? usual : Number(GIMPS_SEEDS);
 	return typeof seeds === "number" ? Array.from({ length: seeds }, (_, index) => index + 1) : [...seeds];
 }
+
+/** Like seedsOf(), for a test with a limit for the average, which a single seed may exceed by chance. */
+export function seedsForAverage(...seeds: Parameters<typeof seedsOf>): number[] {
+	return GIMPS_SEED === undefined ? seedsOf(...seeds) : [0, 1, 2].map((offset) => Number(GIMPS_SEED) + offset);
+}

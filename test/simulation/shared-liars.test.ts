@@ -1,17 +1,17 @@
 /** @module-tag long */
 // Tests one dishonest or faulty node among eight honest ones, which lies, does nothing, withholds
 // data or forks its journal. In the end the honest nodes have the right results and have lost
-// little time. A failure names its seed; GIMPS_SEED=17 runs only that one.
+// little time. A failure names its seed; GIMPS_SEED=17 runs that one and the next two.
 import { describe, expect, it } from "vitest";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { LIES } from "./simulated-engine.ts";
-import { seedsOf } from "./seeds.ts";
+import { seedsForAverage } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
 import type { SharedSearch } from "../../src/search/shared/shared-search.ts";
 
 /** The seeds in which false primes once cost most time; in the last one the search never ended. */
-const FALSE_PRIME_SEEDS = seedsOf([12, 15, 36]);
-const SEEDS = seedsOf([12], [12], FALSE_PRIME_SEEDS);
+const FALSE_PRIME_SEEDS = seedsForAverage([12, 15, 36]);
+const SEEDS = seedsForAverage([12], [12], FALSE_PRIME_SEEDS);
 
 const HONEST = 8;
 const RANGE = { from: 131_072, to: 137_000, secondsPerTest: 4 };
