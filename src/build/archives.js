@@ -6,6 +6,7 @@ import {
 	copyFileSync,
 	cpSync,
 	existsSync,
+	globSync,
 	mkdirSync,
 	readdirSync,
 	readFileSync,
@@ -44,6 +45,8 @@ for (const os of ["linux", "win32"]) {
 	for (const part of CONTENT) {
 		if (existsSync(join(ROOT, part))) cpSync(join(ROOT, part), join(staging, part), { recursive: true });
 	}
+	// Like `npm pack`, leave out the notes of the build and the reports of mutation testing.
+	for (const path of globSync("dist/{.buil*,mutants*}", { cwd: staging })) remove(join(staging, path));
 	npmCi(staging, ["--omit=dev", `--os=${os}`, "--cpu=x64"]);
 	// Remove TypeScript, which npm installs despite --omit=dev because it is an optional peer dependency of valibot.
 	for (const unused of ["typescript", "@typescript"]) remove(join(staging, "node_modules", unused));

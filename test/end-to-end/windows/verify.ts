@@ -123,6 +123,8 @@ async function archive(): Promise<void> {
 	const file = readdirSync(folder).find((name) => name.endsWith(".zip")) ?? "";
 	execFileSync("python3", ["-m", "zipfile", "-e", join(folder, file), machine.path()]);
 	const place = { folder: basename(file, ".zip") };
+	const needless = readdirSync(machine.path(place.folder, "dist")).filter((name) => /^(\.buil|mutants)/.test(name));
+	check(needless.length === 0, `the archive contains ${needless.join(", ")}`);
 	/** Starts a program like a double click. */
 	const start = (command: readonly string[], input: string): Promise<RunResult> => {
 		const options = `{ input: ${JSON.stringify(input)}, stdio: ["pipe", "inherit", "inherit"], timeout: 60_000 }`;
