@@ -22,10 +22,7 @@ export interface ConnectionInfo {
 	readonly name?: string | undefined;
 	/** Whether the other end is a visitor: a node in a browser, connected by a WebSocket. */
 	readonly isVisitor?: boolean | undefined;
-	/**
-	 * Whether the other end is a browser in a room such as a classroom, where many honest devices share one network or
-	 * even one address.
-	 */
+	/** Whether the other end is a browser in a room, where many honest devices share one network or even one address. */
 	readonly isInRoom?: boolean | undefined;
 	/** Whether the other end has proved the key of a private network. */
 	readonly isMember?: boolean | undefined;

@@ -10,8 +10,8 @@
 // - A source that was evicted cannot evict another immediately (greylist.ts).
 //
 // Visitors (browsers) come in crowds, which changes two rules:
-// - Visitors in a "room", such as a classroom, share a Wi-Fi network or a router. The limits of sources and networks do
-//   not apply to them, and they do not count towards those limits.
+// - Visitors in a "room" share a Wi-Fi network or a router. The limits of sources and networks do not
+//   apply to them, and they do not count towards those limits.
 // - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or a crowd that is too
 //   large would keep evicting itself.
 import { networkOf, reachOf, sourceOf } from "../common/address.ts";

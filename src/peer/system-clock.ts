@@ -33,7 +33,6 @@ export class SystemClock implements Clock {
 	#pendingRearm: NodeJS.Immediate | undefined;
 	#deadline: { readonly time: number; readonly wake: () => void } | undefined;
 	#isStopped = false;
-	#isHeld = false;
 
 	/** Milliseconds since 1970, counted from the start of the process by a monotonic clock. */
 	readonly now = (): number => TIME_ORIGIN_MS + performance.now();
@@ -52,12 +51,6 @@ export class SystemClock implements Clock {
 		setTimeout(() => {
 			if (!this.#isStopped) call();
 		}, delayMs).unref();
-	}
-
-	/** Suspends or resumes the timer, for a paused cluster. A timer that became due meanwhile fires after resuming. */
-	hold(isHeld: boolean): void {
-		this.#isHeld = isHeld;
-		if (!isHeld) this.#scheduleRearm();
 	}
 
 	stop(): void {
@@ -83,7 +76,7 @@ export class SystemClock implements Clock {
 
 	#fire(): void {
 		const deadline = this.#deadline;
-		if (deadline === undefined || this.#isStopped || this.#isHeld) return;
+		if (deadline === undefined || this.#isStopped) return;
 		this.#deadline = undefined;
 		deadline.wake();
 	}

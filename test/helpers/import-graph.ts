@@ -19,6 +19,12 @@ export function typeScriptFiles(root: string): string[] {
 		.toSorted();
 }
 
+/** The TypeScript files, and the JavaScript files that must also run on a Node without type stripping. */
+export function sourceFiles(root: string): string[] {
+	const scripts = globSync("**/*.js", { cwd: root }).map((file) => file.replaceAll("\\", "/"));
+	return [...typeScriptFiles(root), ...scripts].toSorted();
+}
+
 export function readImports(root: string, file: string): Import[] {
 	return [...readFileSync(join(root, file), "utf8").matchAll(IMPORT)].map(([, type, fixed, dynamic]) => {
 		const from = (fixed ?? dynamic)!;

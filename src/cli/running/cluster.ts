@@ -298,9 +298,7 @@ async function openVisitors(
 	const { forwardUpgrade, startVisitors } = await import("../../http/visitors.ts");
 	const { acceptWebSockets } = await import("../../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
-	const attend =
-		classroom &&
-		acceptWebSockets({ lineLimitBytes: MAX_CLASS_LINE_BYTES, accept: ({ stream }) => classroom.accept(stream) });
+	const attend = classroom && acceptWebSockets(MAX_CLASS_LINE_BYTES, ({ stream }) => classroom.accept(stream));
 	const runningNodes = (): Host[] => {
 		const ids = new Set(cluster.state().nodes.flatMap(({ id, pid }) => (pid === null ? [] : id)));
 		return nodes.list.flatMap(({ id, name }) =>
