@@ -1,14 +1,15 @@
 // Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture()
 // looks for hardware errors by running self-checking squarings with many transform lengths and several kernels. The
-// work runs in child processes (process/measure-main.ts), because it needs V8 flags. Both functions reject if a child
-// dies.
+// work runs in child processes (process/measure-main.ts), because it needs V8 flags. Both functions reject as soon as
+// a child dies or hangs.
 import { fork } from "node:child_process";
-import { once } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { extname } from "node:path";
 import { needsOwnSession } from "../platform/priority.ts";
 import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import { childEnvironment } from "./process/environment.ts";
+import { HANG_LIMITS, HangDetector } from "./process/hangs.ts";
 import type { BenchOrder, TortureOrder } from "./process/messages.ts";
 
 /** Exponents of known Mersenne primes, for transforms from 512 words to about 8 million. */
@@ -18,6 +19,9 @@ export const BENCH_EXPONENTS = [
 
 /** The Node flags for benchmarks: those of a compute process with all features enabled. */
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
+
+/** A row of torture() takes about a second, so even a very slow machine stays far below this limit. */
+const TORTURE_HANG_LIMITS = { ...HANG_LIMITS, busySeconds: 300 };
 
 /**
  * Runs the benchmark in a child process. Calls onKernels with the kernels to be measured, and then onRow with each
@@ -42,11 +46,15 @@ export async function torture(
 	{ signal, ...common }: Omit<TortureOrder, "worker"> & { readonly signal: AbortSignal },
 	onRow: (row: TortureRow) => void,
 ): Promise<void> {
+	const failed = new AbortController();
+	const stop = AbortSignal.any([signal, failed.signal]);
+	setMaxListeners(0, stop);
+
 	const runs = Array.from({ length: common.workers }, (_, worker) =>
-		runProcess({ ...common, worker }, "a self-test process", onRow, signal),
+		runProcess({ ...common, worker }, "a self-test process", onRow, stop).catch((error) => failed.abort(error)),
 	);
-	const failed = (await Promise.allSettled(runs)).find((run) => run.status === "rejected");
-	if (failed !== undefined) throw failed.reason;
+	await Promise.all(runs);
+	failed.signal.throwIfAborted();
 }
 
 /**
@@ -60,6 +68,7 @@ async function runProcess(
 	signal?: AbortSignal,
 ): Promise<void> {
 	if (signal?.aborted) return;
+
 	const file = new URL(`./process/measure-main${extname(import.meta.url)}`, import.meta.url);
 	const detached = "nice" in order && needsOwnSession(order.nice);
 	const child = fork(file, {
@@ -68,17 +77,35 @@ async function runProcess(
 		execArgv: [...BENCH_FLAGS],
 		stdio: ["ignore", "ignore", "inherit", "ipc"],
 	});
-	const stop = (): void => void child.kill("SIGKILL");
+	// A failed fork has no pid, and is reported by the "error" event.
+	if (child.pid === undefined) await once(child, "spawn");
+
+	const hung = Promise.withResolvers<never>();
+	const limits = "exponents" in order ? HANG_LIMITS : TORTURE_HANG_LIMITS;
+	const hangs = new HangDetector(child.pid!, limits, () => {
+		hung.reject(new Error(`${description} has stopped responding`));
+	});
+	hangs.start();
+
+	const stop = (): boolean => child.kill("SIGKILL");
 	signal?.addEventListener("abort", stop);
 	child.on("message", (answer: unknown) => {
+		hangs.onMessage();
 		// The child sends null after its last answer.
 		if (answer === null) child.disconnect();
 		else onAnswer(answer as never);
 	});
 	// Send errors are ignored: they mean that the child has exited, which is handled below.
 	child.send(order, () => {});
-	const [code, killedBy] = await once(child, "exit").finally(() => signal?.removeEventListener("abort", stop));
-	if (code !== 0 && signal?.aborted !== true) {
-		throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
+
+	try {
+		const [code, killedBy] = await Promise.race([once(child, "exit"), hung.promise]);
+		if (code !== 0 && signal?.aborted !== true) {
+			throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
+		}
+	} finally {
+		signal?.removeEventListener("abort", stop);
+		hangs.stop();
+		stop();
 	}
 }

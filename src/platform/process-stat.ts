@@ -1,10 +1,12 @@
 // Reads /proc/PID/stat on Linux (see proc(5)) for job-control details that Node has no API for: any process's parent,
-// group and session, its terminal's foreground group, and whether it is suspended or ignores SIGHUP.
+// group and session, its terminal's foreground group, its state and CPU time, and whether it ignores SIGHUP.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 
-/** Reads a process's status from Linux's /proc. Returns undefined for an unknown process, and on other systems. */
-export function processStat(pid: number | "self") {
+const CLOCK_TICKS_PER_SECOND = 100;
+
+/** Reads the status of a process or a thread. Returns undefined for an unknown one, and on other systems than Linux. */
+export function processStat(pid: number | "self" | `${number}/task/${number}`) {
 	const text = attempt(() => readFileSync(`/proc/${pid}/stat`, "utf8"), undefined);
 	if (text === undefined) return undefined;
 	// The second field is the program's name in parentheses, and may itself contain spaces and parentheses. So `fields`
@@ -17,6 +19,8 @@ export function processStat(pid: number | "self") {
 		group,
 		session,
 		foregroundGroup,
+		state: fields[0]!,
+		cpuSeconds: (Number(fields[11]) + Number(fields[12])) / CLOCK_TICKS_PER_SECOND,
 		isStopped: fields[0] === "T",
 		ignoresHangUp: Number(fields[30]) % 2 === 1,
 	};

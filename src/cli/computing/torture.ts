@@ -1,5 +1,5 @@
 // The `torture` command: a stress test that checks whether this machine computes reliably. Prints a report on stdout
-// and progress on stderr, and stores nothing.
+// and progress on stderr, and stores nothing. A process that crashes or hangs ends the test.
 import { plural } from "../../common/plural.ts";
 import { SHARED_OPTIONS } from "../../options/options.ts";
 import { optionGroup } from "../../options/reading.ts";
@@ -40,20 +40,28 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 			const time = `${duration((performance.now() - started) / 1000)} of ${duration(minutes * 60)}`;
 			log(`${time}, ${squarings} squarings, round-off ${roundOff.toFixed(3)}, errors: ${errors}`);
 		}, PROGRESS_INTERVAL_MS);
+		const onRow = (row: TortureRow): void => {
+			totals.add(row);
+			if (row.errors > 0) log(`${plural(row.errors, "error")} with the kernel ${row.kernel} at ${row.length} words`);
+		};
+
 		// The report is printed even if the run fails or is interrupted.
 		let failure: string | undefined;
 		await untilInterrupted(async (signal) => {
-			await torture({ workers, seconds: minutes * 60, nice, signal }, (row) => totals.add(row)).catch(
-				(error: Error) => {
-					failure = error.message;
-				},
-			);
+			await torture({ workers, seconds: minutes * 60, nice, signal }, onRow).catch((error: Error) => {
+				failure = error.message;
+			});
 			signal.throwIfAborted();
 		}).finally(() => clearInterval(progress));
+
 		const seconds = (performance.now() - started) / 1000;
-		printReport(totals, seconds, argv.json);
+		printReport(totals, { seconds, failure }, argv.json);
+
 		const { errors, squarings } = totals.all;
-		if (failure !== undefined) throw new CommandError(failure);
+		if (failure !== undefined) {
+			const verdict = `unless it was stopped on purpose or for lack of memory, ${UNRELIABLE}`;
+			throw new CommandError(`failed after ${duration(seconds)}, because ${failure}; ${verdict}`);
+		}
 		if (errors > 0) throw new CommandError(`${plural(errors, "error")}: ${UNRELIABLE}`);
 		log(squarings === 0 ? "stopped before the first result: run it for longer" : `no errors in ${duration(seconds)}`);
 	},
@@ -89,12 +97,20 @@ function emptyTotal(): Total {
 	return { lengths: new Set(), squarings: 0, roundOff: 0, errors: 0 };
 }
 
-function printReport({ all, kernels }: TortureTotals, seconds: number, isJson: boolean): void {
+function printReport(
+	{ all, kernels }: TortureTotals,
+	run: { readonly seconds: number; readonly failure: string | undefined },
+	isJson: boolean,
+): void {
 	const rows = [...kernels.keys()].toSorted().map((kernel) => {
 		const total = kernels.get(kernel)!;
 		return { kernel, ...total, lengths: [...total.lengths].toSorted((a, b) => a - b) };
 	});
-	if (isJson) return void process.stdout.write(`${JSON.stringify({ seconds, errors: all.errors, kernels: rows })}\n`);
+	if (isJson) {
+		process.stdout.write(`${JSON.stringify({ ...run, errors: all.errors, kernels: rows })}\n`);
+		return;
+	}
+
 	const printRow = (...cells: readonly string[]): void =>
 		void process.stdout.write(`${cells.map((cell, i) => (i === 0 ? cell.padEnd(12) : cell.padStart(16))).join(" ")}\n`);
 	printRow("kernel", "lengths", "words", "squarings", "round-off", "errors");

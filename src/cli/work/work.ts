@@ -254,7 +254,7 @@ async function work(
 		waitingForDisk: () => (folder.isDiskFull && workers.computing === 0 ? running() : stalled()),
 		held: () => client?.held,
 		setAside: () => workers.blocked,
-		warnings: () => [...workers.warnings, ...(client?.warnings ?? [])],
+		warnings: () => [...(engine.hangs?.() ?? []), ...workers.warnings, ...(client?.warnings ?? [])],
 		notes: () => [...engine.notes(), ...(workers.isLeaving && !workers.hasLeft ? [LEAVING_NOTE] : [])],
 		failures: problems.failures,
 		log,

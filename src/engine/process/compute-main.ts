@@ -8,6 +8,7 @@ import { EngineError } from "../engine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
+import { HEARTBEAT_MS } from "./hangs.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 import { createOrderRunner, type OrderRunner } from "./order-runner.ts";
 import { IS_WATCHED_BY_PARENT, watchStarvation } from "./starvation.ts";
@@ -77,8 +78,12 @@ function abort(id: number): void {
 
 async function runOrders(): Promise<void> {
 	if (runner === undefined) throw new Error("work was ordered before the start");
+
+	const heartbeat = setInterval(() => send({ type: "heartbeat" }), HEARTBEAT_MS).unref();
 	const run = await runner.catch(failOrders);
 	await run?.();
+	clearInterval(heartbeat);
+
 	running = undefined;
 	if (isClosing) disconnect();
 }

@@ -13,6 +13,7 @@ import { needsOwnSession, NORMAL_PRIORITY, trySetPriority } from "../../platform
 import { fencesAround } from "../../platform/write-fence.ts";
 import { flagsFor, REVECTORIZE_FLAG } from "../host/flags.ts";
 import { childEnvironment } from "./environment.ts";
+import { HANG_LIMITS, HangDetector } from "./hangs.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
@@ -37,6 +38,8 @@ export interface ProcessEnd {
 
 interface ComputeProcessListener {
 	onReport(report: Report): void;
+	/** Called when the process has work, but has stopped responding. */
+	onHang(): void;
 	/** Called once, and never during the constructor. */
 	onEnd(end: ProcessEnd): void;
 }
@@ -46,6 +49,7 @@ export class ComputeProcess {
 	readonly #child: ChildProcess | undefined;
 	readonly #ended: Promise<void>;
 	readonly #nice: number;
+	readonly #hangs: HangDetector | undefined;
 	#isIdle = false;
 
 	constructor(settings: ComputeSettings, listener: ComputeProcessListener) {
@@ -72,6 +76,11 @@ export class ComputeProcess {
 			const timer = watchStarvation(settings, onChange, child.pid);
 			void promise.then(() => clearInterval(timer));
 		}
+		if (child.pid !== undefined) {
+			this.#hangs = new HangDetector(child.pid, HANG_LIMITS, () => listener.onHang());
+			this.#hangs.start();
+			void promise.then(() => this.#hangs?.stop());
+		}
 		let hasStarted = false;
 		/** The child's output before it reports "started". If start-up fails, the first error here gives the reason. */
 		const earlyLines: string[] = [];
@@ -80,6 +89,7 @@ export class ComputeProcess {
 		this.send({ type: "start", settings, fences: settings.dataDir === null ? [] : fencesAround(settings.dataDir) });
 		child.on("message", (report: Report) => {
 			hasStarted = true;
+			this.#hangs?.onMessage();
 			earlyLines.splice(0).forEach(log);
 			listener.onReport(report);
 		});
@@ -97,6 +107,11 @@ export class ComputeProcess {
 		});
 	}
 
+	/** The id of the process while it hangs; otherwise undefined. */
+	get hungPid(): number | undefined {
+		return this.#hangs?.isHung === true ? this.#child?.pid : undefined;
+	}
+
 	send(order: Order): void {
 		// Send errors are ignored: they mean that the process has exited, which onEnd() reports.
 		if (this.#child?.connected) this.#child.send(order, () => {});
@@ -106,6 +121,9 @@ export class ComputeProcess {
 	setIdle(isIdle: boolean): void {
 		if (isIdle === this.#isIdle) return;
 		this.#isIdle = isIdle;
+		if (isIdle) this.#hangs?.stop();
+		else this.#hangs?.start();
+
 		const child = this.#child;
 		for (const handle of [child, child?.channel, child?.stderr as Socket | undefined]) {
 			if (isIdle) handle?.unref();
