@@ -15,6 +15,7 @@ import { CLUSTER_COMMANDS, type ClusterControl, MAX_DELAY_MS, isNodeEndpoint, ty
 import type { NodeView } from "../status/node-view.ts";
 import { EventRoute, type EventStream, UNBUFFERED } from "./event-stream.ts";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../status/finds.ts";
+import { type Find, withKnownTimes } from "../status/merge-finds.ts";
 import { History, type HistoryPart } from "./history.ts";
 import {
 	NO_STORE,
@@ -144,12 +145,12 @@ export class Dashboard {
 				const maxUnreadBytes = MAX_UNREAD_BYTES + MAX_UNREAD_BYTES_PER_NODE * this.nodes.list.length;
 				const hasHeartbeatEvents = new URLSearchParams(request.query).has("heartbeat");
 				const options = { minWriteIntervalMs: MIN_WRITE_INTERVAL_MS, maxUnreadBytes, hasHeartbeatEvents };
-				return this.#events.respond(options, (stream) => this.#sendEvents(stream));
+				return this.#events.respond(options, (stream) => this.#sendEvents(stream, request));
 			}
 			case "nodes/finds":
 			case "nodes/rumours": {
 				const wantsRumours = second === "rumours";
-				const finds = this.history.all.finds.filter(
+				const finds = findsFor(request, this.history.all.finds).filter(
 					({ exponent }) => (exponent === TEST_BROADCAST_EXPONENT) === wantsRumours,
 				);
 				return json(finds, 200, NO_STORE);
@@ -200,14 +201,14 @@ export class Dashboard {
 	 * - reach, state, message: the events of one node (see MergedEvent), with its index in the list
 	 *   as `node`
 	 */
-	#sendEvents(stream: EventStream): () => void {
+	#sendEvents(stream: EventStream, request: HttpRequest): () => void {
 		const { cluster } = this.#options;
 		// Don't coalesce "nodes" events with the `replaces` option, because each node list must arrive before any event
 		// from the nodes that it adds.
 		const sendNodes = (): void => stream.send("nodes", this.#listNodes());
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
-			for (const find of finds) {
+			for (const find of findsFor(request, finds)) {
 				const isRumour = find.exponent === TEST_BROADCAST_EXPONENT;
 				stream.send(isRumour ? "rumour" : "find", find, { replaces: `find ${findKey(find)}`, isUrgent: isRumour });
 			}
@@ -230,6 +231,11 @@ export class Dashboard {
 		];
 		return () => subscriptions.forEach((unsubscribe) => unsubscribe?.());
 	}
+}
+
+/** Only a client that passes `?undated` gets the time 0, which stands for a prime that was stored without a time. */
+function findsFor({ query }: HttpRequest, finds: readonly Find[]): readonly Find[] {
+	return new URLSearchParams(query).has("undated") ? finds : finds.flatMap((find) => withKnownTimes(find) ?? []);
 }
 
 /**

@@ -103,6 +103,16 @@ export function mergePrime(record: FindRecord): Find | null {
 	};
 }
 
+/** Omits the times that are unknown. Returns null if no node has reported a real time. */
+export function withKnownTimes(find: Find): Find | null {
+	const agreed = Object.fromEntries(Object.entries(find.agreed).filter(([, time]) => time !== UNKNOWN_TIME));
+	const times = [...Object.values(agreed), ...find.hops.map(sentAt)];
+	if (find.found === UNKNOWN_TIME && times.length === 0) return null;
+
+	const found = find.found === UNKNOWN_TIME ? Math.min(...times) : find.found;
+	return { ...find, found, agreed, tested: find.tested.filter((node) => node in agreed) };
+}
+
 /**
  * Merges the reports about a rumour: a test broadcast, which announces 2^2 - 1. Returns null if the messages were only
  * the similar PRIMEs that nodes send when they connect.

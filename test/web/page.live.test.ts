@@ -74,7 +74,7 @@ describe("the page", skipFor(noBrowser), () => {
 	const streams = new Set<ServerResponse>();
 	subscribe("http.server.request.start", (message) => {
 		const { request, response } = message as { readonly request: IncomingMessage; readonly response: ServerResponse };
-		if (request.url === "/nodes/events?heartbeat") streams.add(response.on("close", () => streams.delete(response)));
+		if (request.url?.startsWith("/nodes/events?")) streams.add(response.on("close", () => streams.delete(response)));
 	});
 
 	const show = async (view: string) => {

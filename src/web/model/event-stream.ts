@@ -70,7 +70,7 @@ export function openStream(url: string, onUpdate: Listener): () => void {
  * SharedWorker. If that worker fails or falls silent, the tab opens a stream of its own.
  */
 export function followServer(onUpdate: Listener): void {
-	const url = serverUrl("nodes/events?heartbeat");
+	const url = serverUrl("nodes/events?heartbeat&undated");
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);
 	const worker = new SharedWorker(new URL("./event-stream-worker.ts", import.meta.url), { type: "module" });
 	const listening = new AbortController();
