@@ -1,6 +1,20 @@
 // The part of tab completion that yargs lacks: the options of the default command, and the values of options.
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 
+/** Replaces yargs' script for fish, which sends neither the program's name nor an empty last word, and offers no files. */
+export const FISH_SCRIPT = `###-begin-gimps-node-completions-###
+#
+# Installation: gimps-node completion > ~/.config/fish/completions/gimps-node.fish
+#
+function __gimps_node_complete
+    set -l word (commandline -ct)
+    gimps-node --get-yargs-completions (commandline -opc) "$word" | string match -r '.+'
+    or __fish_complete_path "$word"
+end
+complete -f -c gimps-node -a '(__gimps_node_complete)'
+###-end-gimps-node-completions-###
+`;
+
 /** Inserts `run` if the words after the program's name begin with an option, and name no command. */
 export function withDefaultCommand(words: readonly string[]): readonly string[] {
 	const hasCommand = words.slice(0, -1).some((word) => COMMAND_NAMES.includes(word));

@@ -70,9 +70,7 @@ const parser = commands
 		"completion",
 		"Print a completion script for your shell; its first lines say how to install it",
 		() => {},
-		// Print the script directly. yargs' own completion() would also run the default command, because exitProcess is
-		// off.
-		() => void parser.showCompletionScript(),
+		printCompletionScript,
 	)
 	.middleware(checkArguments)
 	.strict()
@@ -110,6 +108,12 @@ try {
 }
 // Exiting explicitly saves the time that Node would need to free its heap.
 process.once("beforeExit", () => process.exit());
+
+/** yargs' own completion() would also run the default command, because exitProcess is off. */
+async function printCompletionScript(): Promise<void> {
+	if (process.env["SHELL"]?.includes("fish")) process.stdout.write((await import("./completion.ts")).FISH_SCRIPT);
+	else parser.showCompletionScript();
+}
 
 /** Completes the value of an option and exits, or else leaves the request to yargs. */
 async function prepareCompletion(): Promise<void> {

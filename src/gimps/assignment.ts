@@ -261,12 +261,20 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 
 /**
  * Parses `Pfactor=1,2,p,-1,bits,tests saved`. An older form is `Pfactor=p,bits,flag`, where flag is 0 for a first test
- * and 1 for a double check.
+ * and 1 for a double check. gpuowl's `B1=...;PFactor=p` needs only the exponent, since it states the bounds.
  */
 function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	const isOldForm = fields.length < 4;
 	refuseKnownFactors(fields);
 	const [p, bits, last] = atMost(3, isOldForm ? fields : reduceToExponent(fields));
+	if (bits === undefined) {
+		const exponent = parseExponent(p);
+		if (bounds !== undefined) return { type: "P-1", keyword: "Pfactor", aid, exponent, bound: bounds };
+
+		const fullLine = `Pfactor=${aid === undefined ? "" : `${aid},`}1,2,${exponent},-1,BITS,1`;
+		throw new Refusal(`it does not say how far trial factoring has gone: write ${fullLine}, with BITS such as 76`);
+	}
+
 	const tfBits = parseNumber(bits, "bits");
 	let testsSaved = parseNumber(last, isOldForm ? "double-check flag" : "tests saved");
 	if (isOldForm) testsSaved = testsSaved === 0 ? TESTS_SAVED.Test : TESTS_SAVED.DoubleCheck;
@@ -329,7 +337,8 @@ function parseBits(text: string | undefined): number | undefined {
 }
 
 function parseNumber(text: string | undefined, name: string): number {
-	if (text === undefined || !NUMBER.test(text)) throw new Refusal(`its ${name} must be a number, not "${text ?? ""}"`);
+	if (text === undefined || text === "") throw new Refusal(`the field for its ${name} is missing`);
+	if (!NUMBER.test(text)) throw new Refusal(`its ${name} must be a number, not "${text}"`);
 	return Number(text);
 }
 

@@ -10,7 +10,7 @@ import { isLoopback } from "../common/address.ts";
 import type { Password } from "../common/password.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
-import { refuseSharedPort, urlOf } from "./server-url.ts";
+import { isBlockedByBrowsers, refuseSharedPort, urlOf } from "./server-url.ts";
 
 /**
  * Avoids `import`, which reads every export of node:http. Reading its `WebSocket` export would load the whole fetch()
@@ -23,6 +23,11 @@ const http = process.getBuiltinModule("node:http");
  * files. WebSockets do not count.
  */
 const MAX_CONNECTIONS = 128;
+/**
+ * The memory for the request headers of all connections: 256 KiB each by default, where Node allows 16. Browsers send
+ * the cookies of every program on localhost to all of its ports.
+ */
+const HEADER_BUDGET_BYTES = 32 * 2 ** 20;
 /** A connection without a request within this time is closed. */
 const HEADERS_TIMEOUT_MS = 10_000;
 const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
@@ -115,6 +120,10 @@ export async function listen(
 	await refuseSharedPort(host, port);
 	server.listen(port, host);
 	await once(server, "listening");
+	if (isBlockedByBrowsers(port)) {
+		process.stderr.write(`browsers refuse to open port ${port}: to see the page, choose another port\n`);
+	}
+
 	const close = async (): Promise<void> => {
 		if (!server.listening) return;
 		server.close().closeAllConnections();
@@ -139,12 +148,14 @@ export function createServer(
 		const verdict = request.path.join("/") === "healthz" ? "right" : checkPassword(incoming);
 		return verdict === "right" ? answer(request) : PASSWORD_RESPONSES[verdict];
 	};
+	const { maxConnections = MAX_CONNECTIONS } = options;
 	const server = http.createServer({
+		maxHeaderSize: Math.floor(HEADER_BUDGET_BYTES / maxConnections),
 		headersTimeout: HEADERS_TIMEOUT_MS,
 		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
 		shouldUpgradeCallback: wantsWebSocket,
 	});
-	const connections = new ConnectionLimit(options.maxConnections ?? MAX_CONNECTIONS);
+	const connections = new ConnectionLimit(maxConnections);
 	// It is safe to close the socket here, because node:http's own listener has already attached an error handler.
 	server.on("connection", (socket) => {
 		if (!connections.add(socket)) options.onRefused?.();

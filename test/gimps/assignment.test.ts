@@ -59,6 +59,7 @@ describe("a line of a work file", () => {
 		["Factor=60000359,70", { type: "TF", from: 70, to: undefined }],
 		["Factor=60000359,70,0", { type: "TF", from: 70, to: undefined }],
 		["Pfactor=N/A,1,2,86243,-1,76,2", { type: "P-1", bound: { tfBits: 76, testsSaved: 2 } }],
+		["B1=20000,B2=600000;PFactor=86243", { type: "P-1", bound: { b1: 20_000, b2: 600_000 } }],
 		["Pfactor=86243,76,0", { type: "P-1", bound: { tfBits: 76, testsSaved: 2 } }],
 		["Pfactor=86243,76,1", { type: "P-1", bound: { tfBits: 76, testsSaved: 1 } }],
 		["Pminus1=1,2,86243,-1,10000,300000", { type: "P-1", bound: { b1: 10_000, b2: 300_000 } }],
@@ -173,7 +174,8 @@ describe("a line of a work file", () => {
 		["Factor=60000359,80,81", "too large"],
 		["Factor=1009,10,80", "too large"],
 		["Factor=60000359", "bits"],
-		["Pfactor=1,2,86243,-1,76", "tests saved"],
+		["Pfactor=1,2,86243,-1,76", "the field for its tests saved is missing"],
+		["PFactor=86243", "write Pfactor=1,2,86243,-1,BITS,1"],
 		['Pfactor=1,2,86243,-1,76,2,"7"', "known factors"],
 		["Pminus1=1,2,86243,-1", "B1"],
 		// Prime95 treats this as a comment, which the user may not know.

@@ -45,7 +45,7 @@ export async function fetchStates(
 
 /** Fetches a node's state or, with `isList`, a dashboard's node list. Returns null for an error status such as 404. */
 async function fetchJson(url: string, password: Password | null, isList = false): Promise<object | null> {
-	const { origin } = new URL(url);
+	const { origin, port } = new URL(url);
 	const remedy = "start a cluster, or a node with --http PORT, and pass its HTTP port with --http";
 	const chunks: Uint8Array[] = [];
 	let bytes = 0;
@@ -65,6 +65,11 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	} catch (error) {
 		if (error instanceof PasswordError) throw error;
 		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
+		if (cause === "bad port") {
+			throw new CommandError(
+				`port ${port} is blocked here, as in browsers: choose another --http port for the node, or run gimps-node status in its folder without --http`,
+			);
+		}
 		throw new CommandError(`no response from ${origin} (${cause}): ${remedy}`);
 	}
 	const value = attempt((): unknown => {

@@ -3,6 +3,7 @@
 // running. A process on this host is also queried directly, since on a full disk its status file goes stale.
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import * as v from "valibot";
 import { attempt } from "../../common/attempt.ts";
 import { plural } from "../../common/plural.ts";
 import { excerpt } from "../../common/printable-name.ts";
@@ -36,6 +37,17 @@ const MAX_SHOWN_LINES = 50;
 /** The length at which the reason for skipping a worktodo.txt line is truncated. It leaves room for the remedy. */
 const MAX_REASON_LENGTH = 500;
 
+/** The fields that the report looks into. A status file in which they have other types is ignored, like a missing one. */
+const READABLE_STATUS: v.GenericSchema = v.object({
+	workers: v.array(v.object({ percent: v.nullish(v.number()) })),
+	paused: v.nullish(v.string()),
+	setAside: v.nullish(v.array(v.object({ line: v.string(), reason: v.string() }))),
+	waitingForDisk: v.nullish(v.array(v.number())),
+	held: v.nullish(v.object({ count: v.number() })),
+	warnings: v.nullish(v.array(v.string())),
+	notes: v.nullish(v.array(v.string())),
+});
+
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
 	const reason =
@@ -51,9 +63,9 @@ export function currentStatus(folder: string): WorkStatus | undefined {
 }
 
 function lastStatus(folder: string): WorkStatus | undefined {
-	const read = (): WorkStatus | null => JSON.parse(fromByteString(readText(join(folder, DATA_DIR, STATUS_FILE))));
+	const read = (): unknown => JSON.parse(fromByteString(readText(join(folder, DATA_DIR, STATUS_FILE))));
 	const status = attempt(read, null);
-	return status !== null && Array.isArray(status.workers) ? status : undefined;
+	return v.is(READABLE_STATUS, status) ? (status as WorkStatus) : undefined;
 }
 
 /** The worktodo.txt lines that were refused, have failed, are waiting, or were cancelled by the server. */
@@ -115,7 +127,7 @@ export async function workReport(
 		(running && status.workers.some((worker) => worker.exponent === exponent));
 	const report = {
 		running,
-		paused: running ? status.paused : null,
+		paused: status?.paused ?? null,
 		// Status files of earlier versions lack `computing`, so it is inferred from the workers.
 		computing: running && (status.computing ?? status.workers.some(({ exponent }) => exponent !== undefined)),
 		workers: running ? status.workers : [],

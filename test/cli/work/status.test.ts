@@ -60,6 +60,19 @@ describe("the status of a work folder", async () => {
 		expect((await workReport(folder, false)).match(/^saved.*/gm)).toEqual(expected);
 	});
 
+	it.each([
+		{ workers: [null] },
+		{ workers: [{ exponent: 89, percent: "12" }] },
+		{ setAside: [null] },
+		{ warnings: 5 },
+		{ notes: {} },
+		{ waitingForDisk: "all" },
+		{ paused: true },
+	])("ignores a status file with %j", async (damage) => {
+		put("gimps-data/status.json", JSON.stringify({ ...JSON.parse(status(process.pid)), ...damage }));
+		expect(await workReport(folder, false)).toContain("not running");
+	});
+
 	it("shows what is done, left, found and not yet sent", async () => {
 		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(false);
 		put("worktodo.txt", "# mine\nTest=89\nTest=107\n");
