@@ -20,9 +20,7 @@ export class ConnectionGate {
 		this.#isPrivate = isPrivate;
 	}
 
-	/**
-	 * Counts a new connection against the rate limit of its source. Returns why it is refused, or undefined if it is not.
-	 */
+	/** Counts a new connection against its source's rate limit. Returns why it is refused, or else undefined. */
 	check(host: string, nowMs: number, isInRoom = false): string | undefined {
 		if (isExempt(host, this.#limits)) return undefined;
 		const source = sourceOf(host);

@@ -41,9 +41,7 @@ export class Routines {
 		this.#random = random;
 	}
 
-	/**
-	 * Schedules each routine's first run after its own random delay. With generateEveryMs 0 the search starts at once.
-	 */
+	/** Schedules each routine's first run after a random delay. With generateEveryMs 0, the search has no delay. */
 	start(now: number): void {
 		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][]) {
 			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));

@@ -31,9 +31,7 @@ const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 
 export const READERS: ReadonlyMap<string, Reader<AnyMessage>> = new Map(Object.entries(READER_OF));
 
-/**
- * Creates a parser for a message type that is never forwarded. It rejects a message whose sender is not its originator.
- */
+/** Creates a parser for a message type that is never forwarded, so that its sender must be its originator. */
 function readerOf<Type extends string, Data>(
 	msg_type: Type,
 	read: (data: unknown) => Data | undefined,

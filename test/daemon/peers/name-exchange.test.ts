@@ -22,13 +22,22 @@ function lanNode() {
 		() => clock.now,
 		() => {},
 	);
-	const exchange = new NameExchange({ id: OWN, usesLan: true, labels, clones });
+	const sent = new Map();
+	const wire = new NameExchange({ id: OWN, usesLan: true, labels, clones }).wrap({
+		opened: () => {},
+		received: () => {},
+		send: (to, message) => to.forEach(({ link }) => sent.set(link, message)),
+	});
+	const sentField = (link: number, message) => {
+		wire.send([{ link, peer: PEER }], message);
+		return sent.get(link).msg_lan;
+	};
 	const open = (link: number, info = {}) =>
-		exchange.opened({ link, direction: "accepted", address: "", host: `10.0.0.${link}`, loopback: false, ...info });
+		wire.opened({ link, direction: "accepted", address: "", host: `10.0.0.${link}`, loopback: false, ...info });
 	const hear = (link: number, id: number, msg_lan?: unknown) =>
-		exchange.received(link, ping(id), JSON.stringify({ msg_lan }));
+		wire.received(link, { kind: "message", message: ping(id) }, JSON.stringify({ msg_lan }));
 	for (const link of [2, 3]) open(link);
-	return { clock, labels, clones, exchange, open, hear };
+	return { clock, labels, clones, sentField, open, hear };
 }
 
 it("prefers the host name to the address, and that to the key", () => {
@@ -49,12 +58,12 @@ it("tells machines with the same host name apart", () => {
 });
 
 it.each([{ host: "203.0.113.9" }, { swarmKey: "key" }, { isVisitor: true }])("sends no host name to %j", (info) => {
-	const { exchange, open, hear } = lanNode();
+	const { sentField, open, hear } = lanNode();
 	hear(2, PEER, { name: "lab2" });
 	open(4, info);
 	const forwarded = { ...ping(PEER), msg_type: "PRIME", data: 7 } as const;
-	expect(exchange.fieldsFor(3, forwarded)).toEqual({ msg_lan: { name: "lab2" } });
-	for (const message of [ping(OWN), forwarded]) expect(exchange.fieldsFor(4, message)).toBeUndefined();
+	expect(sentField(3, forwarded)).toEqual({ name: "lab2" });
+	for (const message of [ping(OWN), forwarded]) expect(sentField(4, message)).toBeUndefined();
 });
 
 it.each([
@@ -94,13 +103,13 @@ it("doubts the spelling only of a name that has never resolved", () => {
 });
 
 it("reports clones in a PRIME, which may be all that a displaced link carries", () => {
-	const { clock, exchange, hear } = lanNode();
-	const fields = () => exchange.fieldsFor(2, { ...ping(OWN), msg_type: "PRIME", data: 2 });
+	const { clock, sentField, hear } = lanNode();
+	const fields = () => sentField(2, { ...ping(OWN), msg_type: "PRIME", data: 2 });
 	hear(2, PEER, { run: "aaaaaaaa" });
-	expect(fields()).toEqual({ msg_lan: { name: "lab1" } });
+	expect(fields()).toEqual({ name: "lab1" });
 	for (const link of [3, 2, 3]) {
 		clock.now += 5_000;
 		hear(link, PEER, { run: link === 2 ? "aaaaaaaa" : "bbbbbbbb" });
 	}
-	expect(fields()).toEqual({ msg_lan: { name: "lab1", clones: ["10.0.0.2", "10.0.0.3"] } });
+	expect(fields()).toEqual({ name: "lab1", clones: ["10.0.0.2", "10.0.0.3"] });
 });
