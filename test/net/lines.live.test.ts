@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // How the transport splits what a peer sends into lines, however the bytes are divided into chunks.
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";

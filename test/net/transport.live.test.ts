@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // The normal operation of a transport: connecting, sending and receiving lines, closing links, and
 // stopping.
 import { execFile } from "node:child_process";

@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // The build must not depend on where it ran, or on whether vitest started it.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";

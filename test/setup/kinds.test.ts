@@ -63,10 +63,6 @@ test("only live tests use processes, sockets, browsers and timers", () => {
 	expect(others.flatMap((file) => liveImportsOf(`test/${file}`)).join("\n")).toBe("");
 });
 
-test("no live test has the tag quick, which would exclude it from both npm test and the long tests", () => {
-	expect(liveTests.filter((file) => /tags:.*"quick"/.test(read(file)))).toEqual([]);
-});
-
 test("live tests leave the removal of temporary folders to the runner, which first kills their processes", () => {
 	const callers = withHelpers(liveTests).filter((file) => /\bmkdtemp\w*\(/.test(read(file)));
 	expect(

@@ -1,6 +1,6 @@
 // Adapts vitest's runner:
 // - Properties and Math.random() get a fixed seed.
-// - Live tests get the tag `long`, except the smoke tests.
+// - Live tests get the tag `long`.
 // - Tests that --tags-filter leaves out are not reported, so "skipped" always means that this machine cannot run a test.
 // - Tests that share what a beforeAll() has started keep their order under --sequence.shuffle.
 // - No process or temporary folder outlives its file.
@@ -26,7 +26,7 @@ export default class Runner extends TestRunner {
 
 	override onCollectStart(file: RunnerTestFile): void {
 		this.#cpuMsAtStart = cpuMs();
-		if (file.name.endsWith(".live.test.ts") && file.projectName !== "smoke") file.tags = [...(file.tags ?? []), "long"];
+		if (file.name.endsWith(".live.test.ts")) file.tags = [...(file.tags ?? []), "long"];
 		seedFor(file);
 		super.onCollectStart(file);
 	}

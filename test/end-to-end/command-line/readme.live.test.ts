@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // Runs the shell commands of the README as they stand there, on free ports, and compares what they
 // print with the lines that it shows.
 import { spawn, spawnSync } from "node:child_process";

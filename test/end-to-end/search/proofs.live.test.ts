@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // Real daemons whose tests have proofs, which other nodes check instead of repeating the test.
 // test/simulation tests false proofs.
 import { readdirSync } from "node:fs";
