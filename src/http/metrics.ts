@@ -19,6 +19,8 @@ export const GAUGES: readonly [
 	label?: string,
 ][] = [
 	["awake", "1 while the node is awake, 0 while it sleeps.", (state) => (state.awake ? 1 : 0)],
+	["paused", "1 while the search is paused, for any reason.", (state) => (state.hunt?.paused == null ? 0 : 1)],
+	["warnings", "Current warnings of status, by kind.", (state) => state.hunt?.warning_counts ?? {}, "kind"],
 	["peers", "Peers in the peer list.", (state) => Object.keys(state.peers).length],
 	["links", "Connections to identified peers.", (state) => state.links.length],
 	["largest_prime_exponent", "Exponent of the largest Mersenne prime known.", (state) => state.biggest_prime],

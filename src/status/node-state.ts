@@ -348,6 +348,8 @@ const HUNT_STATE = s.object({
 	unreported: s.number(),
 	/** The node's current problems, each with its cause. */
 	warnings: s.list(s.text()),
+	/** How many of `warnings` are of each kind. */
+	warning_counts: s.optional(s.numbersByKey()),
 	/** Information that needs no action, such as why the search is slow. */
 	notes: s.optional(s.list(s.text())),
 });

@@ -3,8 +3,8 @@
 // running. A process on this host is also queried directly, since on a full disk its status file goes stale.
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import * as v from "valibot";
 import { attempt } from "../../common/attempt.ts";
+import { fieldsOf, listOf } from "../../common/loose-json.ts";
 import { plural } from "../../common/plural.ts";
 import { excerpt } from "../../common/printable-name.ts";
 import { UsageError } from "../../options/reading.ts";
@@ -37,17 +37,6 @@ const MAX_SHOWN_LINES = 50;
 /** The length at which the reason for skipping a worktodo.txt line is truncated. It leaves room for the remedy. */
 const MAX_REASON_LENGTH = 500;
 
-/** The fields that the report looks into. A status file in which they have other types is ignored, like a missing one. */
-const READABLE_STATUS: v.GenericSchema = v.object({
-	workers: v.array(v.object({ percent: v.nullish(v.number()) })),
-	paused: v.nullish(v.string()),
-	setAside: v.nullish(v.array(v.object({ line: v.string(), reason: v.string() }))),
-	waitingForDisk: v.nullish(v.array(v.number())),
-	held: v.nullish(v.object({ count: v.number() })),
-	warnings: v.nullish(v.array(v.string())),
-	notes: v.nullish(v.array(v.string())),
-});
-
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
 	const reason =
@@ -65,7 +54,24 @@ export function currentStatus(folder: string): WorkStatus | undefined {
 function lastStatus(folder: string): WorkStatus | undefined {
 	const read = (): unknown => JSON.parse(fromByteString(readText(join(folder, DATA_DIR, STATUS_FILE))));
 	const status = attempt(read, null);
-	return v.is(READABLE_STATUS, status) ? (status as WorkStatus) : undefined;
+	return isReadable(status) ? status : undefined;
+}
+
+/** Checks the fields that the report looks into. Status files of earlier versions lack some of them. */
+function isReadable(status: unknown): status is WorkStatus {
+	const { workers, paused, setAside = [], waitingForDisk = [], warnings = [], notes = [] } = fieldsOf(status);
+	const isText = (value: unknown): boolean => typeof value === "string";
+	const isWorker = (worker: unknown): boolean =>
+		worker !== null && typeof (fieldsOf(worker)["percent"] ?? 0) === "number";
+
+	return (
+		isText(paused ?? "") &&
+		[workers, setAside, waitingForDisk, warnings, notes].every(Array.isArray) &&
+		listOf(workers).every(isWorker) &&
+		listOf(setAside)
+			.map(fieldsOf)
+			.every(({ line, reason }) => isText(line) && isText(reason))
+	);
 }
 
 /** The worktodo.txt lines that were refused, have failed, are waiting, or were cancelled by the server. */
@@ -145,8 +151,8 @@ export async function workReport(
 		unsent: { results: upload.unsent.length, proofs: upload.proofs },
 		unsentSince: unsentSince?.toISOString() ?? null,
 		rejected: upload.rejected.size,
-		// Status files of earlier versions lack `warnings`.
-		warnings: [...(status?.warnings ?? []), ...oldLockWarnings(folder)],
+		// Status files of earlier versions lack `warnings`, or those about locks.
+		warnings: [...(status?.warnings ?? []), ...(status?.warningCounts ? [] : oldLockWarnings(folder))],
 		notes: status?.notes ?? [],
 		...(occupant?.number != null && { folder, state: occupant.state }),
 	};

@@ -31,6 +31,7 @@ export const WORK_OPTIONS = {
 			read: shellCommand,
 		},
 		status: { help: "write progress to this JSON file every 5 seconds", read: path },
+		metrics: { help: "write Prometheus metrics to this .prom file every 5 seconds, for node_exporter", read: path },
 	}),
 	...optionGroup("PrimeNet (the GIMPS server):", {
 		primenet: flagOption("with --user: use AutoPrimeNet to fetch work and upload results, proofs and progress"),

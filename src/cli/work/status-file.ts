@@ -1,5 +1,5 @@
 // Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and monitoring programs read.
-// docs/reference/status.md lists its fields.
+// docs/reference/status.md lists its fields. With --metrics, the same status is also written for Prometheus.
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
@@ -10,6 +10,7 @@ import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError } from "../../platform/file-error.ts";
 import { processExists } from "../../platform/process-exists.ts";
 import { VERSION } from "../../platform/version.ts";
+import { countsOf, textsOf, type Warnings, type WorkWarningKind } from "../../status/warning-kinds.ts";
 import { type Progress, remainingSeconds } from "../terminal/progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 
@@ -30,6 +31,8 @@ export type Failures = Map<
 
 interface StatusFileOptions {
 	readonly files: readonly string[];
+	/** Writes the file of --metrics. It may throw an error of the file system. */
+	readonly writeMetrics?: (status: WorkStatus) => void;
 	readonly timing?: Readonly<typeof STATUS_TIMING>;
 	readonly workers: number;
 	readonly progress: WorkProgress;
@@ -45,7 +48,7 @@ interface StatusFileOptions {
 	readonly waitingForDisk?: () => readonly number[];
 	readonly held?: () => Held | undefined;
 	/** Returns the warnings to show in addition to `failures`. */
-	readonly warnings: () => readonly string[];
+	readonly warnings: () => Warnings<"hung" | "deleted_line" | "primenet" | "old_lock">;
 	readonly notes?: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
@@ -58,25 +61,38 @@ export type WorkStatus = ReturnType<typeof statusOf>;
  * returns the status; pass it false for the final write.
  */
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => WorkStatus {
-	/** Whether the last write failed, so that repeated failures are reported only once. */
-	let hasFailed = false;
-	let hasEnded = false;
-	const write = (isRunning: boolean): WorkStatus => {
-		const status = statusOf(options, isRunning);
-		if (hasEnded) return status;
-		hasEnded = !isRunning;
-		if (hasEnded) clearInterval(timer);
+	/** Whether the last write of each file failed, so that repeated failures are reported only once. */
+	const hasFailed = { status: false, metrics: false };
+	const tryWriting = (what: keyof typeof hasFailed, write: () => void): string | undefined => {
 		try {
-			for (const file of options.files) writeAtomicallySync(file, `${JSON.stringify(status)}\n`, { isDurable: false });
-			hasFailed = false;
-			return status;
+			write();
+			hasFailed[what] = false;
+			return undefined;
 		} catch (error) {
-			const failure = `cannot write the status: ${explainFileError(error)}`;
-			if (!hasFailed) options.log(failure);
-			hasFailed = true;
-			return { ...status, warnings: [...status.warnings, failure] };
+			const failure = `cannot write the ${what}: ${explainFileError(error)}`;
+			if (!hasFailed[what]) options.log(failure);
+			hasFailed[what] = true;
+			return failure;
 		}
 	};
+
+	let hasEnded = false;
+	const write = (isRunning: boolean): WorkStatus => {
+		const intact = statusOf(options, isRunning);
+		if (hasEnded) return intact;
+		hasEnded = !isRunning;
+		if (hasEnded) clearInterval(timer);
+
+		const failure = tryWriting("status", () => {
+			for (const file of options.files) writeAtomicallySync(file, `${JSON.stringify(intact)}\n`, { isDurable: false });
+		});
+		const status = failure === undefined ? intact : statusOf(options, isRunning, [failure]);
+
+		// The metrics may be on another disk, where they can report that this one is full.
+		tryWriting("metrics", () => options.writeMetrics?.(status));
+		return status;
+	};
+
 	const timer = setInterval(() => write(true), (options.timing ?? STATUS_TIMING).writeEveryMs).unref();
 	write(true);
 	return write;
@@ -97,11 +113,21 @@ function pidScope(): string {
 	return `${hostname()} ${attempt(() => readlinkSync("/proc/self/ns/pid"), "")}`.trim();
 }
 
-function statusOf(options: StatusFileOptions, running: boolean) {
+function statusOf(options: StatusFileOptions, running: boolean, writeFailures: readonly string[] = []) {
 	const { workers, progress, pauses, resultCount, failures } = options;
-	const recentFailures = [...failures]
-		.filter(([, { at }]) => performance.now() - at < FAILURE_SHOWN_MS)
-		.map(([what, { cause }]) => `${what} failed within the last hour: ${cause}`);
+	const ifRecent = (what: Parameters<Failures["get"]>[0]): string[] => {
+		const { at = Number.NEGATIVE_INFINITY, cause } = failures.get(what) ?? {};
+		return performance.now() - at < FAILURE_SHOWN_MS ? [`${what} failed within the last hour: ${cause}`] : [];
+	};
+	const warnings: Warnings<WorkWarningKind> = {
+		save_failed: ifRecent("A save"),
+		computation_failed: ifRecent("A computation"),
+		assignment_failed: ifRecent("An assignment"),
+		autoprimenet_failed: ifRecent("AutoPrimeNet"),
+		...options.warnings(),
+		status_unwritable: writeFailures,
+	};
+
 	return {
 		program: { name: "gimps-node", version: VERSION },
 		pid: process.pid,
@@ -116,7 +142,8 @@ function statusOf(options: StatusFileOptions, running: boolean) {
 		setAside: options.setAside(),
 		waitingForDisk: running ? (options.waitingForDisk?.() ?? []) : [],
 		held: options.held?.() ?? null,
-		warnings: [...recentFailures, ...options.warnings()],
+		warnings: textsOf(warnings),
+		warningCounts: countsOf(warnings),
 		notes: options.notes?.() ?? [],
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,

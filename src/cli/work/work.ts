@@ -14,7 +14,7 @@ import type { Patience } from "../../engine/proof-space.ts";
 import { describeShortage } from "../../engine/requirements.ts";
 import type { TestAssignment } from "../../gimps/assignment.ts";
 import { storedPreference } from "../../gimps/autoprimenet.ts";
-import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
+import { oldLockWarnings, removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
 import { writeMlucasProgress } from "../../gimps/mlucas-progress.ts";
 import { warningAboutPreference } from "../../gimps/primenet-rules.ts";
 import { PrimeNetSession } from "../../gimps/primenet-session.ts";
@@ -37,6 +37,7 @@ import { withCores } from "./cores.ts";
 import { answerLeave, finishLeaving, LEAVING_NOTE } from "./leaving.ts";
 import { hasMarker } from "../../control/markers.ts";
 import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
+import { writeMetrics } from "./metrics-file.ts";
 import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { type Failures, startStatusFile, STATUS_TIMING } from "./status-file.ts";
@@ -245,6 +246,7 @@ async function work(
 	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
 	const writeStatus = startStatusFile({
 		files,
+		writeMetrics: (status) => writeMetrics(config.metrics, status, dir),
 		timing: scaleTiming(STATUS_TIMING, config.timerScale),
 		workers: config.workers,
 		progress,
@@ -254,7 +256,12 @@ async function work(
 		waitingForDisk: () => (folder.isDiskFull && workers.computing === 0 ? running() : stalled()),
 		held: () => client?.held,
 		setAside: () => workers.blocked,
-		warnings: () => [...(engine.hangs?.() ?? []), ...workers.warnings, ...(client?.warnings ?? [])],
+		warnings: () => ({
+			hung: engine.hangs?.() ?? [],
+			deleted_line: workers.warnings,
+			primenet: client?.warnings ?? [],
+			old_lock: oldLockWarnings(dir),
+		}),
 		notes: () => [...engine.notes(), ...(workers.isLeaving && !workers.hasLeft ? [LEAVING_NOTE] : [])],
 		failures: problems.failures,
 		log,

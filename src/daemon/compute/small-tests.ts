@@ -45,6 +45,7 @@ export class SmallTests {
 			},
 			squarings: () => engine.squarings() + (prompt?.squarings() ?? 0) + this.squarings,
 			cpuSeconds: () => engine.cpuSeconds() + (prompt?.cpuSeconds() ?? 0),
+			hangs: () => [engine, prompt].flatMap((each) => each?.hangs?.() ?? []),
 			close: async () => void (await Promise.all([engine.close(), prompt?.close()])),
 		};
 	}

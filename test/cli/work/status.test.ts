@@ -32,7 +32,7 @@ describe("the status of a work folder", async () => {
 			failures: new Map(),
 			isComputing: () => true,
 			setAside: () => [],
-			warnings: () => [],
+			warnings: () => ({}),
 			log: expect.unreachable,
 		})(false);
 		return (JSON.parse(readFileSync(files[0]!, "utf8")) as { pidScope: string }).pidScope;
@@ -164,7 +164,7 @@ describe("the status of a work folder", async () => {
 			]),
 			isComputing: () => true,
 			setAside: () => [],
-			warnings: () => [],
+			warnings: () => ({}),
 			log: expect.unreachable,
 		});
 		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));

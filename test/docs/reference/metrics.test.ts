@@ -1,11 +1,18 @@
 // Generates docs/reference/metrics.md.
 import { it } from "vitest";
+import { WORK_METRICS } from "../../../src/cli/work/metrics-file.ts";
 import { GAUGES } from "../../../src/http/metrics.ts";
 import { COUNTERS } from "../../../src/status/counters.ts";
+import { NODE_WARNING_KINDS, WORK_WARNING_KINDS } from "../../../src/status/warning-kinds.ts";
 import { code, expectPage, table } from "./page.ts";
 
 const HEADER = ["metric", "label", "meaning"];
 const rowOf = (name: string, help: string, label?: string): string[] => [code(`gimps_node_${name}`), code(label), help];
+const kindsTable = (kinds: Readonly<Record<string, string>>): string =>
+	table(
+		["kind", "meaning"],
+		Object.entries(kinds).map(([kind, meaning]) => [code(kind), meaning]),
+	);
 
 it("the reference has every metric", async () => {
 	await expectPage("metrics", [
@@ -17,10 +24,21 @@ it("the reference has every metric", async () => {
 			GAUGES.map(([name, help, , label]) => rowOf(name, help, label)),
 		),
 		"## Counters",
-		"Counters reset to 0 when the process restarts.",
+		"Counters reset to 0 when the process restarts. Each label value starts at 0, except for the error codes of the system and of TLS among the reasons for refused connections.",
 		table(
 			HEADER,
 			Object.values(COUNTERS).map(([name, help, label]) => rowOf(name, help, label)),
 		),
+		"## Kinds of warnings",
+		"`gimps_node_warnings` always has a series for each of these kinds.",
+		kindsTable(NODE_WARNING_KINDS),
+		"## Metrics of work",
+		"`gimps-node work --metrics FILE` writes these [for node_exporter](../running/monitoring.md#monitor-work). Every metric also has the label `folder`, with the absolute path of the work folder.",
+		table(
+			HEADER,
+			WORK_METRICS.map(([name, help, , label]) => [code(`gimps_work_${name}`), code(label), help]),
+		),
+		"`gimps_work_warnings` has these kinds:",
+		kindsTable(WORK_WARNING_KINDS),
 	]);
 });
