@@ -6,6 +6,7 @@ import { CLOSED_BY_PEER, ROUTINE_CLOSES } from "../../common/connection.ts";
 import { MAX_READABLE_ID } from "../../common/member-names.ts";
 import { plural } from "../../common/plural.ts";
 import type { Tone } from "../../common/tone.ts";
+import { SELF } from "../../protocol/links/diagnosis.ts";
 import { mayBeLong } from "../../status/describe/running-tests.ts";
 import { type LogRecord, type NamesById, toEvent, toText } from "./log-sentences.ts";
 
@@ -29,6 +30,10 @@ const says = (tone: Tone, ...texts: string[]): Sentence => ({ tone, texts });
 export function briefSentence(record: LogRecord, names: NamesById): Sentence {
 	const field = (name: string): string => toText(record[name]);
 	const { tone, text } = toEvent(record, names);
+	// All machines of a LAN run the same command, so on one of them --peers names the node itself.
+	if (field("hint") === SELF.hint)
+		return says("quiet", `${field("address")} is this node, so the others will connect to it`);
+
 	switch (record.msg) {
 		case "listening": {
 			const here = attempt(() => `data in ${process.cwd()}${sep}`, "data in ");

@@ -51,10 +51,12 @@ export function statusTable(
 		.join("");
 }
 
-/** Breaks a long note or diagnosis between words, and keeps it clear of the titles. */
+/** Breaks a long warning, note or diagnosis between words, and keeps it clear of its title. */
 function fitSentence(line: string, maxWidth: number): string[] {
-	if (stringWidth(line) <= maxWidth || !/^(Not connected|Note| {13}) {2}/.test(line)) return [line];
-	return wrap(line.slice(TITLE_WIDTH), maxWidth, line.slice(0, TITLE_WIDTH));
+	const title = /^(?:(?:Not connected|Warnings|Note) {2,}| {15}|Warning: )/.exec(line)?.[0];
+	if (title === undefined || stringWidth(line) <= maxWidth) return [line];
+
+	return wrap(line.slice(title.length), maxWidth, title);
 }
 
 function statusLines(states: readonly ShownState[], stopped: readonly string[], maxWidth: number): string[] {

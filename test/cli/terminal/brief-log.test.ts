@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { BriefLog } from "../../../src/cli/terminal/brief-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
+import { SELF } from "../../../src/protocol/links/diagnosis.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -42,6 +43,11 @@ it.for<[string, object[], string[]]>([
 		"a slow check",
 		[gossip, accepted, PAUSE, confirmed, PAUSE],
 		[`${RECEIVED}: accepted, forwarded to 5003`, "confirmed 2^7 - 1, found by 5002"],
+	],
+	[
+		"the machine that --peers names",
+		[{ msg: "own id met", level: "warn", address: "lab1:5001", hint: SELF.hint }],
+		["lab1:5001 is this node, so the others will connect to it"],
 	],
 	["an unknown finder", [{ ...confirmed, finder: null }, PAUSE], ["confirmed 2^7 - 1"]],
 	["a find", [found, { ...gossip, forwarder: null }], ["found 2^7 - 1, and sent it to 5003 with ttl 2"]],

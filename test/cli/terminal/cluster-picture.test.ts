@@ -152,7 +152,7 @@ describe("a cluster on a terminal", () => {
 			member(2, { state: state({ largest: 44_497 }) }),
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(1) } })];
-		expect(draw({ members, finds })[4]).toMatch(/1 agree, 1 already ahead$/);
+		expect(draw({ members, finds })[4]).toMatch(/ a larger prime followed$/);
 	});
 
 	it("shows the time until the next result if tests take long", () => {
@@ -232,7 +232,7 @@ describe("a cluster on a terminal", () => {
 
 	it.each([12, 40])("does not cut off a prime's row with %i nodes", (length) => {
 		const members = Array.from({ length }, (_, index) => member(index, { state: state({ largest: 86_243 }) }));
-		expect(draw({ members }, 80).join(" ")).toMatch(/1 agree, \d+ already ahead$/);
+		expect(draw({ members }, 80).join(" ")).toMatch(/a larger prime followed$/);
 	});
 
 	it("has the same text with and without colours", () => {

@@ -93,3 +93,12 @@ it("prints the warnings of every node of a club, and a common one once", () => {
 	expect(text.match(/A save of \w+ failed/g)).toHaveLength(3);
 	expect(text.match(/moved on/g)).toHaveLength(1);
 });
+
+it.for([1, 2])("breaks the warnings of %i nodes between words", (count) => {
+	const warning = "No peer is connected: could not reach lab1:5001 (timed out). New results stay on this machine.";
+	const states = Array.from({ length: count }, () => ({ name: "Ada", hunt: { warnings: [warning] } }));
+	const lines = statusTable(states, 60).split("\n");
+
+	expect(lines.filter((line) => line.length > 60)).toEqual([]);
+	expect(lines.map((line) => line.trim()).join(" ")).toContain(warning);
+});
