@@ -48,10 +48,14 @@ export function defineCommand<Table extends Options, Args = object>(
 			.epilogue(`For details, see docs/reference/commands.md#${name}`);
 	const addTo = (yargs: Argv, timerScale = 1): Argv => {
 		const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
-			handler({ ...readConfig(options, argv, process.env), timerScale }, argv);
+			handler({ ...readConfig(options, argv, process.env, {}, warn), timerScale }, argv);
 		return yargs.command({ ...help, builder: build, handler: run });
 	};
 	return { addTo, options, summary: help.describe || "", examples };
+}
+
+function warn(line: string): void {
+	process.stderr.write(`${line}\n`);
 }
 
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {

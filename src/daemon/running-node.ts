@@ -84,7 +84,7 @@ export function runNode(
 				void daemon.gaveUp().then(() => stop("gave-up"));
 			}
 			const left = daemon.left();
-			if (config["stay-after-leave"] !== true) void left.then(() => stop("requested"));
+			if (!config["stay-after-leave"]) void left.then(() => stop("requested"));
 			const reason = await Promise.race([stopRequested, daemon.keySpent(), remount.promise]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;

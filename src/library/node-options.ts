@@ -57,6 +57,8 @@ export interface TableOptions {
 	readonly program?: List<string> | undefined;
 	/** seconds without progress before a `program` is stopped; default: 120, more for large tests */
 	readonly programTimeout?: number | string | null | undefined;
+	/** after gimps-node leave, stay idle instead of exiting, even after a restart; for Docker and Kubernetes; default: false */
+	readonly stayAfterLeave?: Flag | undefined;
 	/** work only at these local times, as in 22-6 or 18:30-07:00,sat-sun */
 	readonly hours?: string | null | undefined;
 	/** pause while the load from other programs exceeds this many logical cores */

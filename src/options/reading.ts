@@ -65,7 +65,12 @@ export function environmentName(name: string): string {
 type CommandLine = Readonly<Record<string, unknown>>;
 
 /** The text of an option, and where it came from, for error messages. */
-type OptionText = Readonly<Record<"source" | "text", string>>;
+interface OptionText {
+	readonly source: string;
+	readonly text: string;
+	/** Whether the text is from the environment, and the config file has a different one. */
+	readonly hidesFile?: boolean;
+}
 
 /** Finds the text of each option that the user has set, without parsing it. */
 export function gatherOptions(
@@ -82,7 +87,10 @@ export function gatherOptions(
 			[`"${name}" in the config file`, fromFile[name]],
 		] as const;
 		const [source, text] = sources.find(([, candidate]) => candidate !== undefined) ?? [];
-		if (source !== undefined && text !== undefined) gathered.set(name, { source, text });
+		if (source === undefined || text === undefined) continue;
+
+		const hidesFile = source === environmentName(name) && (fromFile[name] ?? text) !== text;
+		gathered.set(name, { source, text, ...(hidesFile && { hidesFile }) });
 	}
 	return gathered;
 }
@@ -112,13 +120,15 @@ export function readSecrets(
 
 /**
  * Reads and parses all options in a table. `overrides` holds values that need no parsing, and that take precedence over
- * all sources.
+ * all sources. `warn` is called for each setting in the config file that a variable overrides, since the user may not
+ * know of the variable: our Docker image sets several.
  */
 export function readConfig<Table extends Options>(
 	table: Table,
 	commandLine: CommandLine,
 	environment: NodeJS.ProcessEnv,
 	overrides: Readonly<Record<string, unknown>> = {},
+	warn: (line: string) => void = () => {},
 ): Config<Table> {
 	const parsed = { ...readSecrets(table, commandLine, environment), ...overrides };
 	const gathered = gatherOptions(table, commandLine, environment);
@@ -126,7 +136,12 @@ export function readConfig<Table extends Options>(
 	const values: Record<string, unknown> = { ...parsed, given };
 	for (const [name, { read, readVariable = read, fallback }] of Object.entries(table)) {
 		if (name in parsed) continue;
-		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
+		const { source, text, hidesFile } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
+		if (hidesFile)
+			warn(
+				`${source} in the environment overrides "${name}" in the config file: change the variable, or pass --${name}`,
+			);
+
 		const parser = source === environmentName(name) ? readVariable : read;
 		values[name] = text === undefined ? null : parseOption(parser, { source, text });
 		// Reject a repeated option that takes a single string, because joining its values with commas would silently change

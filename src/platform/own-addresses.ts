@@ -84,7 +84,10 @@ export function reachableUrl(port: number, publicUrl: string | null = null): str
 
 /** Whether an IP address is private, or in the subnet of one of this machine's interfaces, as on a campus. */
 export function isOnLan(host: string): boolean {
-	if (reachOf(host) !== "public") return true;
+	return reachOf(host) !== "public" || isInOwnSubnet(host);
+}
+
+export function isInOwnSubnet(host: string): boolean {
 	const subnets = new BlockList();
 	for (const { address, cidr } of Object.values(attempt(networkInterfaces, {})).flatMap((all = []) => all)) {
 		const prefixLength = Number(cidr?.split("/")[1]);

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { chooseDataDir, dataDirOfNode } from "../../control/host-folder.ts";
 import { checkNode, NODE_OPTIONS } from "../../options/options.ts";
-import { type Config, flagOption, gatherOptions, optionGroup, readConfig, readSecrets } from "../../options/reading.ts";
+import { type Config, gatherOptions, optionGroup, readConfig, readSecrets } from "../../options/reading.ts";
 import { integer } from "../../options/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { listsFolder } from "../../control/shared-lists.ts";
@@ -29,9 +29,6 @@ const JOIN_OPTIONS = {
 			help: "job number on a compute cluster; the node gets the folder node-N, the name job-N and a free port",
 			read: integer(0, Number.MAX_SAFE_INTEGER),
 		},
-		"stay-after-leave": flagOption(
-			"after gimps-node leave, stay idle instead of exiting, even after a restart; for Kubernetes",
-		),
 	}),
 };
 

@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { isLoopback, isName, parseAddress } from "../../common/address.ts";
 import type { NodeConfig } from "../../options/options.ts";
-import { withLanAddress } from "../../daemon/peers/lan.ts";
+import { hasContainerName, withLanAddress } from "../../daemon/peers/lan.ts";
 import { resolveName } from "../../platform/dns.ts";
 import { ownAddresses } from "../../platform/own-addresses.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
@@ -56,10 +56,13 @@ async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 
 /**
  * Derives a member's node id. It depends on the machine as well as the key, and is not stored. So clones of one image
- * can connect to each other, and then notice that they share a key (protocol/links/key-proof.ts).
+ * can connect to each other, and then notice that they share a key (protocol/links/key-proof.ts). A container's
+ * generated name and address don't count, because every upgrade replaces them.
  */
-export function memberId(key: string, { advertise, port }: NodeConfig): number {
-	const hash = createHash("sha256").update(JSON.stringify([key, hostname(), advertise, port]));
+export function memberId(key: string, { advertise, port, given }: NodeConfig): number {
+	const machine = hasContainerName() ? ["", given.has("advertise") ? advertise : null] : [hostname(), advertise];
+	const hash = createHash("sha256").update(JSON.stringify([key, ...machine, port]));
+
 	return MIN_MEMBER_ID + hash.digest().readUIntBE(0, 5);
 }
 

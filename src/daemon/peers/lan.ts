@@ -1,6 +1,7 @@
 // Chooses --host and --advertise for a node that other machines must reach, so that every machine can run the same
 // command. Both --lan and the command join use it.
 import { setMaxListeners } from "node:events";
+import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { formatAddress, isLoopback, isName, parseAddress, reachOf } from "../../common/address.ts";
 import { resolveName } from "../../platform/dns.ts";
@@ -87,5 +88,15 @@ export function createAddressWatcher(
  */
 export function computerName(): string | undefined {
 	const [name = ""] = hostname().split(".");
-	return /^(|localhost|\d+|[0-9a-f]{12})$/.test(name) ? undefined : name;
+	return /^(|localhost|\d+)$/.test(name) || hasContainerName() ? undefined : name;
+}
+
+/** Whether the host name is the id that Docker and Podman give to a container with its own network. */
+export function hasContainerName(): boolean {
+	return /^[0-9a-f]{12}(\.|$)/.test(hostname());
+}
+
+/** Whether this is a container with its own network. With --hostname, only Docker's default bridge is recognized. */
+export function isBridgedContainer(): boolean {
+	return hasContainerName() || (existsSync("/.dockerenv") && ownAddresses()[0]?.startsWith("172.17.") === true);
 }

@@ -1,11 +1,13 @@
 // Builds the components that observe a node's peers for `status` and the dashboard. They track display names (labels),
-// machines that run with a copy of the same key (clones), and connections that keep dropping.
+// machines that run with a copy of the same key (clones), connections that keep dropping, and whether the advertised
+// address is usable.
 import { isLoopback, parseAddress } from "../../common/address.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { NodeDatabase } from "../../storage/node-database.ts";
 import type { NodeConfig } from "../../options/options.ts";
-import { computerName } from "./lan.ts";
+import { AdvertisedAddress } from "./advertised-address.ts";
+import { computerName, isBridgedContainer } from "./lan.ts";
 import type { Emit, NodeEvents } from "../logging/events.ts";
 import { NameExchange } from "./name-exchange.ts";
 import { Clones } from "./clones.ts";
@@ -22,6 +24,7 @@ interface Dependencies {
 
 export interface PeerObservers {
 	readonly labels: Labels;
+	readonly advertised: AdvertisedAddress;
 	readonly clones: Clones;
 	readonly unstableLinks: UnstableLinks;
 	readonly nameExchange: NameExchange;
@@ -42,6 +45,10 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 		if (finder !== self.id && typeof address === "string") labels.setAddress(finder, address);
 	}
 	const clones = new Clones(self.id, now, (peer, hint) => emit("clone-found", { peer, hint }));
+	const advertised = new AdvertisedAddress(config, {
+		isBridged: isBridgedContainer(),
+		onProblem: (hint) => emit("address-unusable", { hint }),
+	});
 	const unstableLinks = new UnstableLinks();
 	const observeAndEmit: Emit = (name, fields) => {
 		if (name === "link-opened") {
@@ -53,11 +60,13 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 			const { peer, reason, still_linked: isStillLinked } = fields as NodeEvents["link-closed"];
 			if (isStillLinked !== true) unstableLinks.onClosed(now(), peer, reason);
 		}
-		if (name === "address-changed" && config.lan) {
-			labels.setAddress(self.id, (fields as NodeEvents["address-changed"]).address);
+		if (name === "address-changed") {
+			const { address } = fields as NodeEvents["address-changed"];
+			advertised.onChanged(address);
+			if (config.lan) labels.setAddress(self.id, address);
 		}
 		emit(name, fields);
 	};
-	const nameExchange = new NameExchange({ id: self.id, usesLan: config.lan, labels, clones });
-	return { labels, clones, unstableLinks, nameExchange, observeAndEmit };
+	const nameExchange = new NameExchange({ id: self.id, usesLan: config.lan, labels, clones, advertised });
+	return { labels, advertised, clones, unstableLinks, nameExchange, observeAndEmit };
 }

@@ -39,6 +39,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"`was_connected` is false if the peer was only named in `--peers` or in a forwarded PRIME, so no connection was lost",
 	"not-reachable":
 		"other machines cannot connect, because of `--host`, `--http-host` or `--advertise`; `hint` gives the remedy",
+	"address-unusable":
+		"other machines cannot use the address that the node advertises, as [in Docker](../running/docker.md#one-node-on-each-machine) without `--advertise`",
 	"proxy-misconfigured":
 		"a browser was refused at the visitor page, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
 	"wrong-password": "a request had a wrong [password](http.md#access); logged at most once a minute for each address",
