@@ -137,10 +137,11 @@ export function readConfig<Table extends Options>(
 	for (const [name, { read, readVariable = read, fallback }] of Object.entries(table)) {
 		if (name in parsed) continue;
 		const { source, text, hidesFile } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
-		if (hidesFile)
+		if (hidesFile) {
 			warn(
 				`${source} in the environment overrides "${name}" in the config file: change the variable, or pass --${name}`,
 			);
+		}
 
 		const parser = source === environmentName(name) ? readVariable : read;
 		values[name] = text === undefined ? null : parseOption(parser, { source, text });

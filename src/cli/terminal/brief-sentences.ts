@@ -31,8 +31,9 @@ export function briefSentence(record: LogRecord, names: NamesById): Sentence {
 	const field = (name: string): string => toText(record[name]);
 	const { tone, text } = toEvent(record, names);
 	// All machines of a LAN run the same command, so on one of them --peers names the node itself.
-	if (field("hint") === SELF.hint)
+	if (field("hint") === SELF.hint) {
 		return says("quiet", `${field("address")} is this node, so the others will connect to it`);
+	}
 
 	switch (record.msg) {
 		case "listening": {
