@@ -21,7 +21,7 @@ groups:
           summary: "{{ $labels.name }} has no peers. `gimps-node status` shows why."
 
       - alert: GimpsNodeCannotStore
-        expr: gimps_node_warnings{kind=~"storage_failing|save_failed"} > 0
+        expr: sum without (kind) (gimps_node_warnings{kind=~"storage_failing|save_failed"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -53,8 +53,8 @@ groups:
 
       - alert: GimpsWorkCannotStore
         expr: >-
-          gimps_work_waiting_for_disk > 0
-          or ignoring (kind) gimps_work_warnings{kind=~"save_failed|status_unwritable"} > 0
+          gimps_work_waiting_for_disk
+          + sum without (kind) (gimps_work_warnings{kind=~"save_failed|status_unwritable"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations:

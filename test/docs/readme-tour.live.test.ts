@@ -199,10 +199,11 @@ describe("the README", skipFor(labSkipReason() ?? noTmux ?? noBrowser), () => {
 
 		test("the first machine of a LAN", async () => {
 			const node = await start(block("--lan")[0]!);
-			await node.shows(/own address|own id/);
+			await node.shows(/lab1:5001 is this node/);
 			// This prime is credited to the id that --lan gives the node, which later screens must not show.
 			if (round === "first") await node.shows(/found 2\^/);
 			await expectCalmTerminal(node);
+			await status();
 			expect(await run("gimps-node status --addresses")).not.toMatch(/:9 /);
 		});
 

@@ -43,7 +43,14 @@ export function describeActivity(
 		const brief = hunt.is_leaving ? "leaving" : "waiting to exit";
 		return says(`will ${hunt.is_leaving ? "leave" : "exit"}, but is waiting for ${hunt.exit_waits_for}`, brief);
 	}
-	if (hunt?.is_leaving === true) return says("will leave once its current tests finish", "leaving");
+	if (hunt?.is_leaving === true) {
+		// With --stay-after-leave, a node remains in this state after its last test.
+		const hasTests = search.testing.length > 0 || hunt.begun.length > 0;
+		return says(
+			hasTests ? "will leave once its current tests finish" : "is leaving, and takes no new tests",
+			"leaving",
+		);
+	}
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {
 		// A node without a key is a user's own program in a cluster, so we cannot tell whether it is searching.

@@ -126,9 +126,9 @@ check_leave() {
 	docker compose exec -T node4 gimps-node leave
 	await "node4 has left" eval 'docker compose logs node4 | grep "node left"'
 	docker compose up --detach --no-build --no-deps --force-recreate node4
-	await "node4 is still idle in a new container" node4_has '.hunt.is_leaving and .counters.tests == 0 and now - .started > 10'
+	await "node4 is still idle in a new container" node4_has '.hunt.is_leaving and .search.cells_held == 0 and now - .started > 10'
 	docker compose exec -T node4 gimps-node leave --undo
-	await "node4 searches again after leave --undo" node4_has '.counters.tests > 0'
+	await "node4 searches again after leave --undo" node4_has '.search.cells_held > 0'
 }
 
 node4_has() {
