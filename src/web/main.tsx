@@ -5,6 +5,7 @@ import { render } from "preact";
 import { bestInformed } from "../status/describe/other-nodes.ts";
 import { ClassView } from "./course/class/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
+import { surviveTranslation } from "./common/translation.ts";
 import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
 import { Health, clubMemberState, isServerLost, Notes, updateRefusal } from "./health.tsx";
@@ -128,7 +129,9 @@ function currentView(): string {
 	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? fallback ?? "gossip";
 }
 
-const drawNow = (): void => render(<App />, document.getElementById("app")!);
+const root = document.getElementById("app")!;
+surviveTranslation(root);
+const drawNow = (): void => render(<App />, root);
 const draw = throttle(drawNow);
 network.onChange = draw;
 addEventListener("hashchange", drawNow);

@@ -5,6 +5,7 @@
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { plural } from "./common/format.ts";
+import { surviveTranslation } from "./common/translation.ts";
 import { throttle } from "./common/ui.tsx";
 import { drafts } from "./course/exercise/drafts.ts";
 import { Exercise } from "./course/exercise/exercise.tsx";
@@ -151,11 +152,13 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 	);
 }
 
+const root = document.getElementById("app")!;
+surviveTranslation(root);
 const draw = throttle(() => {
 	const task = location.hash === "#challenge" ? "challenge" : "exercise";
 	const exercise = location.hash === "#grade" ? <Grading /> : <Exercise task={task} />;
 	const page = cluster === null ? exercise : <App settings={cluster.settings} error={cluster.error} />;
-	render(page, document.getElementById("app")!);
+	render(page, root);
 });
 network.onChange = draw;
 // Send the view's commands to the simulated cluster, and update the URL with the resulting settings.

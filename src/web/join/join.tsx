@@ -3,6 +3,7 @@
 // their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { surviveTranslation } from "../common/translation.ts";
 import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
 import { Phone } from "./phone.tsx";
 import "../common/base.css";
@@ -84,4 +85,6 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 	);
 }
 
-render(<App />, document.querySelector("#app")!);
+const root = document.querySelector("#app")!;
+surviveTranslation(root);
+render(<App />, root);
