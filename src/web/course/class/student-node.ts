@@ -49,12 +49,9 @@ export class StudentNode {
 	#function: StudentFunction | null = null;
 	/** The reason if the student's code could not be run; otherwise "". */
 	#failureReason = "";
-	readonly #watchdog = new Watchdog(() => {
-		this.#stopWorker();
-		this.error = "your function did not return, so your node has stopped; it restarts when you change the function";
-		this.#sendToClass({ type: "ends", words: "the function does not return" });
-		this.onChange();
-	});
+	/** Whether the worker's latest message was that it is starting Python or compiling. */
+	#isLoading = false;
+	readonly #watchdog = new Watchdog(() => this.#onSilence());
 
 	constructor(name: string, kernel: ArrayBuffer) {
 		this.#name = name;
@@ -160,8 +157,11 @@ export class StudentNode {
 		this.error = "";
 		this.#worker = new Worker(new URL("./student-worker.ts", import.meta.url), { type: "module" });
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<FromStudentNode>) => {
-			if (data.type === "heartbeat") this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
-			else if (data.type === "loading" || data.type === "load-error") {
+			if (data.type === "heartbeat") {
+				this.#isLoading = false;
+				this.#watchdog.restart(HEARTBEAT_TIMEOUT_MS);
+			} else if (data.type === "loading" || data.type === "load-error") {
+				this.#isLoading = true;
 				this.#watchdog.restart(LOADING_TIMEOUT_MS);
 				this.error = data.type === "loading" ? "" : `your node could not load your code: ${data.reason}`;
 				this.onChange();
@@ -182,6 +182,15 @@ export class StudentNode {
 		this.#sendToNode({ type: "peers", peers });
 		this.#sendToClass({ type: "listens", isJudged: true });
 		this.#sendToClass({ type: "passes", ...this.#function.grade });
+	}
+
+	#onSilence(): void {
+		if (this.#isLoading) return this.#onCrash("the node took too long to start");
+
+		this.#stopWorker();
+		this.error = "your function did not return, so your node has stopped; it restarts when you change the function";
+		this.#sendToClass({ type: "ends", words: "the function does not return" });
+		this.onChange();
 	}
 
 	#onCrash(reason: string): void {
