@@ -1,7 +1,7 @@
 // `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node as a network, and
 // measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see ../classroom/relay.ts), and records
 // for each which nodes receive it, how soon, and how many messages that takes. The first phase is undisturbed. In the
-// second, links are cut and nodes are killed and restarted (churn).
+// second, links are cut and nodes are killed and restarted (churn). network-levels.ts grades the measurements.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,9 +12,16 @@ import { CommandError } from "../../platform/shutdown.ts";
 import { nodesCutOffFrom } from "../../cluster/network-conditions.ts";
 import { type Program, Programs } from "../classroom/programs.ts";
 import { initialPeers } from "../../cluster/topology.ts";
+import {
+	describeMeasurement,
+	gradeLevels,
+	isWorthRepeating,
+	type LevelResult,
+	type Measurement,
+	NODE_COUNT,
+} from "./network-levels.ts";
 import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
 
-const NODE_COUNT = 25;
 const INITIAL_LINKS = 3;
 const LINK_DELAY_MS = 100;
 /** The ttl of test broadcasts: high enough to reach every node. */
@@ -41,53 +48,12 @@ const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
 /** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
 const POLL_INTERVAL_MS = 20;
+/** A timer may be this late on an idle machine. */
+const TIMER_SLACK_MS = 15;
+/** On a busy machine, the most time that all broadcasts of one phase may add by waiting longer and by being repeated. */
+const PATIENCE_MS = 20_000;
 /** If this many nodes find the same prime within JITTER_MS, their searches have probably started at the same time. */
 const MIN_LOCKSTEP_NODES = 10;
-/** The report names up to this many nodes that missed a broadcast, and otherwise only counts them. */
-const MAX_NAMED_NODES = 5;
-
-/** How one test broadcast spread. */
-interface Measurement {
-	readonly origin: number;
-	/** The running nodes that did not receive the broadcast. */
-	readonly missing: Set<number>;
-	/** The last node that received the broadcast, and how long that took. */
-	lastNode: number;
-	latencyMs: number;
-	/** All messages that were sent during the broadcast, except PINGs, PONGs and unrelated PRIMEs. */
-	messages: number;
-	/**
-	 * Other PRIMEs that were sent during the broadcast. They are not part of the cost, but may have delayed the
-	 * broadcast.
-	 */
-	unrelatedPrimes: number;
-}
-
-/** The result for one level. The field names are public, as part of the output of --json. */
-interface LevelResult {
-	readonly level: number;
-	readonly sentence: string;
-	readonly passed: boolean;
-	/** The value measured for the user's node. */
-	readonly yours: string;
-	/**
-	 * Reference values: `ours` for gimps-node with `--search alone`, and `flood` for plain flooding over a full mesh
-	 * (test/teaching/judge/solutions/node.py).
-	 */
-	readonly ours: string;
-	readonly flood: string;
-}
-
-const LEVELS = {
-	8: { sentence: "All nodes receive a message.", ours: "all", flood: "all" },
-	9: { sentence: "The last node receives it within 500 ms, with 100 ms per link.", ours: "280 ms", flood: "110 ms" },
-	10: { sentence: "It takes at most 15 messages per node.", ours: "12.7", flood: "23.0" },
-	11: {
-		sentence: "All nodes receive it while a tenth of the links are cut, and nodes come and go.",
-		ours: "all, 0.3 s, 11.4 messages",
-		flood: "all, 0.3 s, 18.2 messages",
-	},
-};
 
 interface NetworkOptions {
 	/** The command that starts one node. May contain {port}, {peers} and {folder}. */
@@ -116,18 +82,21 @@ export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: L
 		await network.start();
 		const undisturbed: Measurement[] = [];
 		for (const origin of ORIGINS) undisturbed.push(await network.measure(origin, TIMEOUT_MS.undisturbed));
+
 		options.report("now a tenth of the links are cut, and nodes come and go");
 		network.cutEveryTenthLink();
+		network.patienceMs = PATIENCE_MS;
 		const withChurn: Measurement[] = [];
 		for (const [round, origin] of ORIGINS.entries()) {
 			await network.churn(round);
 			withChurn.push(await network.measure(origin, TIMEOUT_MS.churn));
 		}
+
 		const saw = [
-			...undisturbed.map((m) => `levels 8 to 10, ${describe(m)}`),
-			...withChurn.map((m) => `level 11, ${describe(m)}`),
+			...undisturbed.map((m) => `levels 8 to 10, ${describeMeasurement(m)}`),
+			...withChurn.map((m) => `level 11, ${describeMeasurement(m)}`),
 		];
-		return { levels: grade(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
+		return { levels: gradeLevels(undisturbed, withChurn), saw: [...saw, ...network.lockstepAdvice()] };
 	} finally {
 		network.stop();
 		ports.close();
@@ -135,38 +104,19 @@ export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: L
 	}
 }
 
-function grade(undisturbed: readonly Measurement[], withChurn: readonly Measurement[]): LevelResult[] {
-	const { reached, medianMs, messagesPerNode } = summarise(undisturbed);
-	const churn = summarise(withChurn);
-	const churnFigures = `${churn.reached}, ${(churn.medianMs / 1_000).toFixed(1)} s, ${churn.messagesPerNode.toFixed(1)} messages`;
-	return [
-		{ level: 8, ...LEVELS[8], passed: reached === "all", yours: reached },
-		{ level: 9, ...LEVELS[9], passed: reached === "all" && medianMs <= 500, yours: `${medianMs.toFixed()} ms` },
-		{ level: 10, ...LEVELS[10], passed: reached === "all" && messagesPerNode <= 15, yours: messagesPerNode.toFixed(1) },
-		{ level: 11, ...LEVELS[11], passed: churn.reached === "all", yours: churnFigures },
-	];
-}
+/** Sleeps, and returns how much longer that took than it should have, not counting this process's own work. */
+async function measureStall(sleepFor: (ms: number) => Promise<void>): Promise<number> {
+	const [startedAt, usageBefore] = [performance.now(), process.threadCpuUsage()];
+	await sleepFor(POLL_INTERVAL_MS);
 
-/** Returns the worst coverage, the median latency and the mean cost of the broadcasts. */
-function summarise(measurements: readonly Measurement[]) {
-	const maxMissing = Math.max(...measurements.map(({ missing }) => missing.size));
-	const latencies = measurements.map(({ latencyMs }) => latencyMs).toSorted((a, b) => a - b);
-	return {
-		reached: maxMissing === 0 ? "all" : `${maxMissing} missed it`,
-		medianMs: latencies[Math.floor(latencies.length / 2)]!,
-		messagesPerNode: measurements.reduce((sum, { messages }) => sum + messages, 0) / measurements.length / NODE_COUNT,
-	};
-}
-
-function describe({ origin, missing, lastNode, latencyMs, messages, unrelatedPrimes }: Measurement): string {
-	const who = missing.size > MAX_NAMED_NODES ? `${missing.size} nodes` : [...missing].join(", ");
-	const coverage =
-		missing.size > 0 ? `${who} did not receive it` : `${lastNode} received it last, after ${latencyMs.toFixed()} ms`;
-	const meanwhile = unrelatedPrimes > 0 ? `; meanwhile ${unrelatedPrimes} messages about other primes` : "";
-	return `from node ${origin}: ${coverage}; ${(messages / NODE_COUNT).toFixed(1)} messages per node${meanwhile}`;
+	const { user, system } = process.threadCpuUsage(usageBefore);
+	const lateMs = performance.now() - startedAt - POLL_INTERVAL_MS - (user + system) / 1_000;
+	return lateMs > TIMER_SLACK_MS ? lateMs : 0;
 }
 
 class TestNetwork {
+	/** What is left of PATIENCE_MS. */
+	patienceMs = PATIENCE_MS;
 	readonly #options: NetworkOptions;
 	readonly #programs: Programs;
 	/** The lowest of the nodes' consecutive ids. */
@@ -232,11 +182,30 @@ class TestNetwork {
 		this.#findTimes.set(entry.data, times);
 	}
 
-	/** Starts a test broadcast, and observes the network until the broadcast is over. */
+	/** Measures a test broadcast, and repeats it while a busy machine spoils the result and the patience lasts. */
 	async measure(originIndex: number, timeoutMs: number): Promise<Measurement> {
+		let result = await this.#broadcast(originIndex, timeoutMs);
+		while (isWorthRepeating(result) && this.patienceMs > 0) {
+			const [startedAt, patienceBefore] = [performance.now(), this.patienceMs];
+			result = await this.#broadcast(originIndex, timeoutMs);
+			this.patienceMs = patienceBefore - (performance.now() - startedAt);
+		}
+		return result;
+	}
+
+	/** Starts a test broadcast, and observes the network until the broadcast is over. */
+	async #broadcast(originIndex: number, timeoutMs: number): Promise<Measurement> {
 		const origin = this.#firstId + originIndex;
 		const missing = new Set([...this.#running.keys()].filter((id) => id !== origin));
-		const result: Measurement = { origin, missing, lastNode: origin, latencyMs: 0, messages: 0, unrelatedPrimes: 0 };
+		const result: Measurement = {
+			origin,
+			missing,
+			lastNode: origin,
+			latencyMs: 0,
+			messages: 0,
+			unrelatedPrimes: 0,
+			stalledMs: 0,
+		};
 		const startedAt = performance.now();
 		let lastActivityAt = startedAt;
 		const messageId = this.#programs.relay.startBroadcast(origin, BROADCAST_HOPS);
@@ -256,9 +225,20 @@ class TestNetwork {
 				result.latencyMs = lastActivityAt - startedAt;
 			}
 		};
-		const isOver = (now: number): boolean =>
-			now - startedAt > timeoutMs || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
-		while (!isOver(performance.now())) await this.#wait(POLL_INTERVAL_MS);
+
+		let deadline = startedAt + timeoutMs;
+		const isOver = (now: number): boolean => now > deadline || (missing.size === 0 && now - lastActivityAt > QUIET_MS);
+		while (!isOver(performance.now())) {
+			const isSpreading = missing.size > 0;
+			const stalledMs = await measureStall((ms) => this.#wait(ms));
+			if (!isSpreading) continue;
+
+			// The time in which the judge could not relay any message does not count against the nodes.
+			result.stalledMs += stalledMs;
+			deadline += Math.min(stalledMs, Math.max(0, this.patienceMs));
+			this.patienceMs -= stalledMs;
+		}
+
 		this.#onMessage = () => {};
 		return result;
 	}

@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { expect } from "vitest";
+import type { LevelResult } from "../../../src/teaching/judge/network-levels.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
 import { test } from "../../helpers/test-with-bed.ts";
@@ -10,24 +11,22 @@ import { findPython, localPath } from "./run-judge.ts";
 
 const LAZY_NODE = [findPython(), localPath("solutions/lazy-node.py")] as const;
 
-async function levelsOf(
-	bed: TestBed,
-	command: readonly string[],
-): Promise<{ code: number | null; levels: { level: number; passed: boolean; yours: string }[]; saw: string[] }> {
-	// Level 9 includes the time that the judge waits for a processor. Linux shares the processors among sessions
-	// (autogroups, see sched(7)), so in a session of its own the judge does not queue behind the other tests.
-	const judge = bed.run(["judge", "--network", "--json", "--", ...command], { tied: false });
-	const { code } = await judge.ended;
-	return { code, ...JSON.parse(judge.stdout) };
+/** Runs the judge. `failed` omits level 9, whose time depends on the machine (see network-levels.test.ts). */
+async function judge(bed: TestBed, command: readonly string[]) {
+	// Linux shares the processors among sessions (autogroups, see sched(7)), so in a session of its own the judge does
+	// not queue behind the other tests.
+	const run = bed.run(["judge", "--network", "--json", "--", ...command], { tied: false });
+	const { code } = await run.ended;
+	const { levels, saw } = JSON.parse(run.stdout) as { levels: LevelResult[]; saw: string[] };
+	expect(code).toBe(levels.every(({ passed }) => passed) ? 0 : 1);
+
+	const failed = levels.filter(({ level, passed, judged }) => level !== 9 && judged && !passed);
+	return { levels, failed, saw: saw.join("\n") };
 }
 
-test.concurrent("a node with few links and lazy push reaches all targets", async ({ bed }) => {
-	const { code, levels, saw } = await levelsOf(bed, [...LAZY_NODE, "{port}", "{peers}"]);
-	expect(
-		levels.filter(({ passed }) => !passed),
-		saw.join("\n"),
-	).toEqual([]);
-	expect(code).toBe(0);
+test.concurrent("a node with few links and lazy push reaches all nodes with few messages", async ({ bed }) => {
+	const { failed, saw } = await judge(bed, [...LAZY_NODE, "{port}", "{peers}"]);
+	expect(failed, saw).toEqual([]);
 });
 
 test.concurrent("the lazy node forwards to a peer that was down when the node dialled it", async ({ bed }) => {
@@ -47,14 +46,9 @@ test.concurrent("the lazy node forwards to a peer that was down when the node di
 });
 
 test.concurrent("flooding reaches all nodes, with too many messages", async ({ bed }) => {
-	const { code, levels, saw } = await levelsOf(bed, [
-		process.execPath,
-		localPath("../classroom/flood-node.js"),
-		"{port}",
-		"{peers}",
-	]);
-	expect(levels[0], saw.join("\n")).toMatchObject({ level: 8, passed: true });
+	const flood = [process.execPath, localPath("../classroom/flood-node.js"), "{port}", "{peers}"];
+	const { levels, saw } = await judge(bed, flood);
+	expect(levels[0], saw).toMatchObject({ level: 8, passed: true });
 	// The first node sends 24 messages, and each of the 24 others forwards it to 23.
-	expect(levels[2], saw.join("\n")).toMatchObject({ level: 10, passed: false, yours: "23.0" });
-	expect(code).toBe(1);
+	expect(levels[2], saw).toMatchObject({ level: 10, passed: false, yours: "23.0" });
 });
