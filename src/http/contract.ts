@@ -69,6 +69,20 @@ export interface AssignmentState {
 		readonly is_at_load: boolean;
 		readonly nodes: readonly number[];
 	}[];
+	/** What the file does to the nodes. */
+	readonly network: NetworkHeadline;
+}
+
+/**
+ * A way in which a student's function harms the network: the nodes forget each other, duplicates flood it, primes don't
+ * spread, or the nodes credit different finders.
+ */
+export type Symptom = "forgetting" | "flood" | "no-spread" | "finders";
+
+export interface NetworkHeadline {
+	readonly symptom: Symptom | null;
+	readonly title: string;
+	readonly caption: string;
 }
 
 export interface Lesson {

@@ -9,7 +9,7 @@ import type { Message } from "../protocol/respond.ts";
 import type { RespondState } from "../status/observations.ts";
 
 /**
- * How many lines of the user's output are kept in each group. Errors form one group. Printed lines, refused sends
+ * How many lines of the user's output are kept in each group. Errors form one group. Printed lines, refused actions
  * and the node's notices form two each: those about a PRIME, and all others. LINE_RATE also applies per group, so that
  * printing on every PING cannot crowd out the rest.
  */
@@ -68,7 +68,7 @@ export class UserOutput {
 		this.onNewNotice(shorten(text, MAX_TEXT_LENGTH));
 	}
 
-	/** Records that a "send" action was invalid. The line is both an error and a notice. */
+	/** Records that an action was invalid. The line is both an error and a notice. */
 	addRefusal(text: string, message: Message | null): void {
 		this.#add("refusal", text, message);
 	}

@@ -26,6 +26,11 @@ export interface Find {
 	readonly agreed: Readonly<Record<string, number>>;
 	/** Those nodes in `agreed` that found the prime, or confirmed it by a test of their own. */
 	readonly tested: readonly number[];
+	/**
+	 * Present if faulty nodes sent the announcement over a link again with the same ttl: how many such copies they have
+	 * reported. Their reports are limited in length, so there may be more.
+	 */
+	readonly repeats?: number;
 }
 
 /** One copy of the announcement, on its way from one node to another. */
@@ -100,6 +105,7 @@ export function mergePrime(record: FindRecord): Find | null {
 		hops,
 		agreed: Object.fromEntries(accepted.map(({ node, at }) => [node, at])),
 		tested: accepted.flatMap(({ node, tested }) => (tested || node === finder ? node : [])).toSorted((a, b) => a - b),
+		...(first && repeatsOf(record, announcementKey(first), hops)),
 	};
 }
 
@@ -130,7 +136,28 @@ export function mergeRumour(record: FindRecord, announcement: string): Find | nu
 		hops,
 		agreed: {},
 		tested: [],
+		...repeatsOf(record, announcement, hops),
 	};
+}
+
+/** Counts the sent copies that `hops` omits, because they repeat one of its hops. */
+function repeatsOf({ reports }: FindRecord, announcement: string, hops: readonly Hop[]): Pick<Find, "repeats"> {
+	const firstSent = new Map(hops.map(({ from, to, ttl, sent }) => [`${from}>${to} ${ttl}`, sent]));
+	const counted = new Set<string>();
+	let repeats = 0;
+	for (const [node, { messages }] of reports) {
+		for (const message of messages) {
+			const key = `${node}>${message.peer} ${message.ttl}`;
+			const sent = firstSent.get(key);
+			if (sent == null || message.received || message.catch_up || announcementKey(message) !== announcement) continue;
+
+			// A much later copy with ttl 0 is a greeting on a new link.
+			const isGreeting = message.ttl === 0 && message.timestamp - sent > MAX_FORWARD_DELAY_SECONDS;
+			if (counted.has(key) && !isGreeting) repeats++;
+			counted.add(key);
+		}
+	}
+	return repeats === 0 ? {} : { repeats };
 }
 
 /**

@@ -105,10 +105,6 @@ const invalidAnswers: readonly [what: string, answer: unknown, message: Message,
 	["a promise", Promise.resolve([]), ping, /promise/],
 	["a string in place of an action", ["remember"], ping, /"remember" is not an action/],
 	["an unknown action", [{ do: "forward" }], ping, /no such action/],
-	["hear for an unrelated node", [{ do: "hear", peer: 9 }], prime, /only the forwarder/],
-	["hear for the node itself", [{ do: "hear", peer: 5_001 }], prime, /only the forwarder/],
-	["believe in response to a PING", [{ do: "believe", exponent: 13, sender: 5_002 }], ping, /only a PRIME/],
-	["believe with NaN as the exponent", [{ do: "believe", exponent: Number.NaN, sender: 5_002 }], prime, /numbers/],
 ];
 
 it.each(invalidAnswers)(
@@ -122,6 +118,18 @@ it.each(invalidAnswers)(
 		expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringMatching(reason) }]);
 	},
 );
+
+it.each([
+	[{ do: "hear", peer: 9 }, prime, "9 not marked as alive: it is neither the sender"],
+	[{ do: "hear", peer: "5002" }, prime, '"5002" not marked as alive: it is not an id'],
+	[{ do: "believe", exponent: 13, sender: 5_002 }, ping, "13 not recorded as the largest: a PING has no prime"],
+	[{ do: "believe", exponent: 13 }, prime, "13 not recorded as the largest: the sender is undefined"],
+])("%j costs only that action", (action, message, reason) => {
+	const problems: object[] = [];
+	const respond = guarded((() => [action, { do: "remember" }]) as Respond, "mine.ts", (each) => problems.push(each));
+	expect(respond(state, message)).toEqual([{ do: "remember" }]);
+	expect(problems).toEqual([{ at: "mine.ts", reason: expect.stringContaining(reason) }]);
+});
 
 it.each([
 	["PRIME not sent: ttl is -1", { message: { ...prime, ttl: -1 } }, /^{.*} is not a valid message: bad-field ttl$/],

@@ -8,62 +8,110 @@ import { UsageError } from "../../options/reading.ts";
 import { atExit } from "../../platform/at-exit.ts";
 import { type Assignment, isUnreported, writeStarter } from "../../teaching/assignment.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
+import { isTimeoutReason, SLOW_TEST_NOTE } from "../../teaching/exercise/errors.ts";
 import { describeCheck } from "../../teaching/exercise/languages.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";
-import type { Report } from "../../teaching/grading/report.ts";
+import type { StarterKind } from "../../teaching/exercise/starters.ts";
+import { type Report, verdictOf } from "../../teaching/grading/report.ts";
 import type { AssignmentView } from "../terminal/cluster-picture.ts";
-import { adviceLines, ruleLines, ruleSummary } from "../terminal/report-lines.ts";
-import type { Size } from "../terminal/screen.ts";
+import type { LiveAssignment } from "../terminal/live-view.ts";
+import { adviceLines, type HintRequest, ruleSummary } from "../terminal/report-lines.ts";
 import { wrap } from "../terminal/text-width.ts";
 import { createPaint, type Paint } from "../terminal/style.ts";
 
-const MIN_ROWS_FOR_RULES = 32;
+const HINT_KEY = "h";
 
 /**
  * Writes the starter code if needed, and returns extra options for the nodes. The nodes get a temporary data folder: if
  * they resumed an earlier run, the next prime would take minutes to find, leaving nothing to gossip about.
  */
-export function prepareAssignment(file: string): Readonly<Record<"respond" | "search" | "data-dir", string>> {
+export function prepareAssignment(
+	file: string,
+	starter: StarterKind,
+): Readonly<Record<"respond" | "search" | "data-dir", string>> {
 	if (!/\.(py|[cm]?[jt]s)$/i.test(file)) {
 		throw new UsageError(`--respond ${file} must end in .py, .ts or .js, as in --respond respond.py`);
 	}
-	if (writeStarter(file)) process.stderr.write(`wrote starter code to ${file}: open it in your editor\n`);
+	if (writeStarter(file, starter)) process.stderr.write(`wrote starter code to ${file}: open it in your editor\n`);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-assignment-"));
 	atExit(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 	return { respond: file, search: "alone", "data-dir": folder };
 }
 
-/** Prints each report on the student's file, and each new error, once. Used when there is no live view. */
-export function printAssignment(assignment: Assignment, { report: print }: Pick<ClusterOutput, "report">): void {
+/** Prints each report on the student's file, each new error and each new headline, once. Used without a live view. */
+export function printAssignment(
+	assignment: Assignment,
+	starter: StarterKind,
+	{ report: print }: Pick<ClusterOutput, "report">,
+): void {
 	const paint = createPaint(false);
 	print(`${sanitize(assignment.file)}: ${describeCheck(assignment.file)}...`);
-	assignment.onReport = (report) =>
-		print([...ruleLines(report, paint), ...adviceLines(report, paint, hintCount(report))].join("\n"));
-	assignment.onError = (error) => print(errorLine(error));
+
+	assignment.onReport = (report) => {
+		const hints = { count: hintsUnasked(report, starter), howToAsk: "open the dashboard" };
+		print([ruleSummary(report, paint), ...adviceLines(report, paint, hints)].join("\n"));
+	};
+	assignment.onError = (error) => print(describeError(error, assignment.report, paint));
+	assignment.onHeadline = ({ title, caption }) => print(sanitize(`${title} ${caption}`));
 }
 
-/** Renders the assignment for the live view. On a small terminal the rules take one line, so that the advice fits. */
+/** Connects the assignment to the live view. The hints that the student has asked for stay until the problem changes. */
+export function liveAssignment(assignment: Assignment, starter: StarterKind, paint: Paint): LiveAssignment {
+	let asked = { problem: "", count: 0 };
+	const hintCount = (): number => {
+		const { report } = assignment;
+		if (report === null) return 0;
+		return asked.problem === problemOf(report) ? asked.count : hintsUnasked(report, starter);
+	};
+
+	return {
+		render: (columns) => {
+			const hints = { count: hintCount(), howToAsk: `press ${HINT_KEY}` };
+			return viewOfAssignment(assignment, hints, paint, columns);
+		},
+		onKey: (key) => {
+			const { report } = assignment;
+			if (key.toLowerCase() !== HINT_KEY || report === null) return;
+			asked = { problem: problemOf(report), count: hintCount() + 1 };
+		},
+		result: () => {
+			const { file, report } = assignment;
+			return report === null ? "" : `${sanitize(file)}: ${verdictOf(report)}`;
+		},
+	};
+}
+
+/** Renders the assignment for the live view. */
 export function viewOfAssignment(
-	{ file, report, errors }: Pick<Assignment, "file" | "report" | "errors">,
+	{ file, report, errors, headline }: Pick<Assignment, "file" | "report" | "errors" | "headline">,
+	hints: HintRequest,
 	paint: Paint,
-	{ columns, rows }: Size,
+	columns: number,
 ): AssignmentView {
 	const checked =
 		report === null
 			? [paint.bold(`${sanitize(file)}: ${describeCheck(file)}...`)]
-			: [
-					...(rows >= MIN_ROWS_FOR_RULES ? ruleLines(report, paint) : [ruleSummary(report, paint)]),
-					...adviceLines(report, paint, hintCount(report), columns),
-				];
+			: [ruleSummary(report, paint), ...adviceLines(report, paint, hints, columns)];
 	const errorLines = errors
 		.filter((error) => isUnreported(error, report))
-		.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
-	return { file, lines: [...checked, ...errorLines], isUnfinished: report !== null && !isFinished(report.statuses) };
+		.flatMap((error) => wrap(describeError(error, report, paint), columns));
+
+	const isUnfinished = report !== null && !isFinished(report.statuses);
+	return { file, headline, lines: [...checked, ...errorLines], isUnfinished };
 }
 
-/** How many hints to show. A student who has finished gets none here, but can ask the dashboard for bonus hints. */
-function hintCount({ statuses }: Report): number {
-	return isFinished(statuses) ? 0 : 1;
+function problemOf({ title, hints }: Report): string {
+	return `${title} ${hints[0]}`;
+}
+
+/** How many hints a student sees without asking: one with the guided starter, until the required rules pass. */
+function hintsUnasked({ statuses }: Report, starter: StarterKind): number {
+	return starter === "guided" && !isFinished(statuses) ? 1 : 0;
+}
+
+function describeError(error: Assignment["errors"][number], report: Report | null, paint: Paint): string {
+	const isSlowTest = report !== null && isFinished(report.statuses) && isTimeoutReason(error.reason);
+	return isSlowTest ? paint.dim(SLOW_TEST_NOTE) : paint.tone.error(errorLine(error));
 }
 
 function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {

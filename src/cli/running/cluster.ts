@@ -20,19 +20,20 @@ import type { Assignment } from "../../teaching/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../../cluster/cluster.ts";
 import type { Classroom } from "../../teaching/classroom/classroom.ts";
 import { MAX_CLASS_LINE_BYTES } from "../../teaching/classroom/messages.ts";
-import { PORT_OFFSET } from "../../teaching/classroom/programs.ts";
+import { injectorIdOf, PORT_OFFSET } from "../../teaching/classroom/programs.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { createPortAllocator, freePortNear } from "../../platform/free-ports.ts";
 import { reachableUrl } from "../../platform/own-addresses.ts";
 import { defaultName } from "../../common/node-names.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
-import { prepareAssignment, printAssignment, viewOfAssignment } from "./cluster-assignment.ts";
+import { liveAssignment, prepareAssignment, printAssignment } from "./cluster-assignment.ts";
 import { type ClusterPlan, type Mode, openMode } from "./cluster-modes.ts";
 import { noteDashboard } from "../cluster-note.ts";
 import { dataDirOfNode } from "../../control/host-folder.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, nodeCommand } from "../command.ts";
 import { createLogFormatter } from "../terminal/log-sentences.ts";
+import { withClusterIds } from "../terminal/program-log.ts";
 import type { LiveViewOptions } from "../terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "../terminal/style.ts";
 import { warnIfDashboardIsOpen } from "../../options/password.ts";
@@ -70,6 +71,9 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		if (config.respond !== null && (nodeCommand(argv).length > 0 || config.visitors !== null)) {
 			throw new UsageError("--respond runs one function in all nodes: omit -- COMMAND and --visitors");
 		}
+		if (config.respond === null && config.given.has("starter")) {
+			throw new UsageError("--starter chooses the code for a new --respond file: add --respond respond.py");
+		}
 		// The nodes get their options as text, and parse them again.
 		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
@@ -85,7 +89,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
 		}
 		const assignmentOptions =
-			config.respond === null ? {} : { ...prepareAssignment(config.respond), nice: String(nice) };
+			config.respond === null ? {} : { ...prepareAssignment(config.respond, config.starter), nice: String(nice) };
 		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
 		// Keep the cluster's own files beside its first node. Each node chooses its folder itself.
 		const dataDir = dataDirOfNode(config, `node-${config["base-port"]}`);
@@ -107,7 +111,9 @@ export async function runCluster(plan: ClusterPlan): Promise<void> {
 	// Install the handler before printing anything: a script may send a signal as soon as it reads the first line.
 	onStopSignal(() => requestStop());
 	lesson?.onReady(dashboard.visitorsPort ?? null);
-	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, mode.assignment);
+	const opened = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, mode.assignment);
+	const output =
+		plan.command.length > 0 && styleOf(config) !== "json" ? withProgramIds(opened, config, cluster) : opened;
 	warnings.output = output;
 
 	const parts = { cluster, mode, servers, output };
@@ -175,7 +181,7 @@ function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: s
 async function startNodes(parts: Parts, onAllDone: () => void): Promise<void> {
 	const { cluster, mode, output } = parts;
 	const { dashboard } = parts.servers;
-	void mode.assignment?.watch();
+	void mode.assignment?.watch(dashboard.nodes);
 	try {
 		await cluster.run({
 			output,
@@ -215,7 +221,7 @@ async function openOutput(
 	assignment: Assignment | undefined,
 ): Promise<ClusterOutput> {
 	const dashboardUrl = await withLocalhost(view.dashboard.url);
-	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
+	const style = styleOf(config);
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("../terminal/live-view.ts");
@@ -223,7 +229,7 @@ async function openOutput(
 			...view,
 			dashboardUrl,
 			paint,
-			assignment: assignment && ((size) => viewOfAssignment(assignment, paint, size)),
+			assignment: assignment && liveAssignment(assignment, config.starter, paint),
 			staleAfterSeconds: config["stale-after"] / 1_000,
 		});
 	}
@@ -233,7 +239,7 @@ async function openOutput(
 		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	}
 	const report = (line: string): void => void process.stderr.write(`${line}\n`);
-	if (assignment !== undefined) printAssignment(assignment, { report });
+	if (assignment !== undefined) printAssignment(assignment, config.starter, { report });
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report,
@@ -241,6 +247,23 @@ async function openOutput(
 		onStopping: () => {},
 		close: () => {},
 	};
+}
+
+function styleOf(config: ClusterConfig): ReturnType<typeof chooseStyle> {
+	return chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
+}
+
+/** Makes the output name the nodes behind the relay by their ids, as the dashboard does. */
+function withProgramIds(output: ClusterOutput, config: ClusterConfig, cluster: Cluster): ClusterOutput {
+	const ids = {
+		idOfPort: (port: number) => cluster.addresses.find((node) => node.port === port - PORT_OFFSET)?.port,
+		injectorId: injectorIdOf(config["base-port"]),
+	};
+	const showLogLine = (line: string): void => {
+		const shown = withClusterIds(line, ids);
+		if (shown !== null) output.showLogLine(shown);
+	};
+	return { ...output, showLogLine };
 }
 
 async function startDashboard(

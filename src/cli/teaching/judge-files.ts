@@ -3,6 +3,7 @@
 // who have been graded.
 import { existsSync, statSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
+import { basename, dirname } from "node:path";
 import { sanitize } from "../../common/printable-name.ts";
 import { UsageError } from "../../options/reading.ts";
 import { CommandError, INTERRUPTED_EXIT_CODE, untilInterrupted } from "../../platform/shutdown.ts";
@@ -17,6 +18,7 @@ import {
 	refuseUnknownFile,
 } from "../../teaching/grading/download.ts";
 import { feedbackText } from "../../teaching/grading/feedback-text.ts";
+import { parsePlatformName, PLATFORMS } from "../../teaching/grading/file-names.ts";
 import { isZip } from "../../teaching/grading/file-source.ts";
 import { describeChoices, type Grade, gradeClass } from "../../teaching/grading/grade-class.ts";
 import { Grader } from "../../teaching/grading/grader.ts";
@@ -38,6 +40,8 @@ interface Options {
 	readonly feedback: string | undefined;
 	/** The file, folder or zip that the students started from. */
 	readonly template: string | undefined;
+	/** How many hints to print for a single file. */
+	readonly hints: number;
 }
 
 const NO_SANDBOX =
@@ -62,7 +66,7 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
 		} else {
 			const columns = process.stdout.isTTY ? process.stdout.columns || undefined : undefined;
-			const lines = isDetailed ? detailsOf(rows[0]!, paint, columns) : gradesTable(rows, paint, columns);
+			const lines = isDetailed ? detailsOf(rows[0]!, options.hints, paint, columns) : gradesTable(rows, paint, columns);
 			process.stdout.write(`${lines.join("\n")}\n`);
 		}
 		// Write no feedback after an interruption: an incomplete folder could be handed out by mistake.
@@ -86,22 +90,39 @@ async function readAll(
 	const template = templatePath === undefined ? undefined : await openTemplate(templatePath);
 	const all: Download[] = [];
 	const errors: DownloadError[] = [];
-	for (const path of paths) {
+	const parent = platformFolderOf(paths, layout);
+	for (const path of parent === undefined ? paths : [parent]) {
 		all.at(-1)?.files.release();
 		try {
-			all.push(await readPath(path));
+			all.push(await (parent === undefined ? readPath(path) : readDownload(parent, namesOf(paths))));
 		} catch (error) {
 			if (!(error instanceof DownloadError)) throw error;
 			errors.push(error);
 			all.push(asDownload({ file: error.path, reason: `It could not be read: ${error.problem}.` }));
 		}
 	}
-	if (errors.length === paths.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
+	if (errors.length === all.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
 	const found = await readClass(feedback === undefined ? all : withoutFeedback(all, feedback), layout, template);
 	if (found.studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} contains no files: pass a folder with .py, .ts or .js files`);
 	}
 	return found;
+}
+
+/**
+ * Returns the folder of these paths if they are a learning platform's files, and one student has several, as with
+ * `download/*`. Only together do they give each student one row.
+ */
+function platformFolderOf(paths: readonly string[], layout: Layout): string | undefined {
+	const folders = new Set(paths.map((path) => dirname(path)));
+	if (folders.size > 1 || layout === "files" || !paths.every((path) => existsSync(path))) return undefined;
+
+	const students = [...namesOf(paths)].flatMap((name) => parsePlatformName(name, PLATFORMS)?.student ?? []);
+	return new Set(students).size < students.length ? [...folders][0] : undefined;
+}
+
+function namesOf(paths: readonly string[]): Set<string> {
+	return new Set(paths.map((path) => basename(path)));
 }
 
 async function openTemplate(path: string): Promise<Template> {
@@ -185,7 +206,8 @@ function scoreToJson(report: Report): object {
 	};
 }
 
-function detailsOf(row: Row, paint: Paint, columns: number | undefined): string[] {
-	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, Infinity, columns)];
+function detailsOf(row: Row, hintCount: number, paint: Paint, columns: number | undefined): string[] {
+	const hints = { count: hintCount, howToAsk: `add --hints ${hintCount + 1}` };
+	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, hints, columns)];
 	return row.notice === "" ? lines : [...lines, "", sanitize(row.notice)];
 }

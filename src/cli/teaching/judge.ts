@@ -30,6 +30,9 @@ import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchO
 const ONE_AT_A_TIME =
 	"the command overwrites the running program, so its copies must run one at a time: build it beforehand to save minutes";
 
+const TOO_BUSY =
+	"The machine was too busy to judge the levels marked --, so your node may well pass them. Close other programs, and run the judge again.";
+
 /** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };
 const MAX_LEVEL = PARTS.at(-1);
@@ -105,6 +108,12 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 					"with files: the file, folder or zip that students started from (base code); its unchanged files earn no points",
 				coerce: (text: unknown) => parseOption(path, { source: "--template", text: String(text) }),
 			})
+			.option("hints", {
+				type: "string",
+				requiresArg: true,
+				describe: "with one file: how many hints to print; 1: the idea (default), 2: the names to use, 3: the code",
+				coerce: (text: unknown) => parseOption(integer(0, 9), { source: "--hints", text: String(text) }),
+			})
 			.option("layout", {
 				type: "string",
 				requiresArg: true,
@@ -140,17 +149,14 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			if (argv.csv && argv.json) throw new UsageError("judge: pass either --csv or --json, not both");
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
-			return judgeFiles(
-				files,
-				{ format, layout: argv.layout ?? "auto", feedback: argv.feedback, template: argv.template },
-				paint,
-			);
+			const { layout = "auto", feedback, template, hints = 1 } = argv;
+			return judgeFiles(files, { format, layout, feedback, template, hints }, paint);
 		}
 		if (command.length === 0) {
 			throw new UsageError(`judge: pass a file that defines respond, or ${NODE_COMMAND_HINT}`);
 		}
 		if (argv.csv) throw new UsageError("judge: --csv applies only to files; use --json for a complete node");
-		const fileOption = (["layout", "feedback", "template"] as const).find((name) => argv[name] !== undefined);
+		const fileOption = (["layout", "feedback", "template", "hints"] as const).find((name) => argv[name] !== undefined);
 		if (fileOption !== undefined) throw new UsageError(`judge: --${fileOption} applies only to files: remove it`);
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
@@ -196,13 +202,15 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 	const verdict = await untilInterrupted((signal) => judgeNetwork({ command, startWithinMs, signal, report }));
 	if (verdict === undefined) return;
 	const { levels, saw } = verdict;
-	const lines = levels.flatMap(({ level, sentence, passed, yours, ours, flood }) => {
-		const mark = passed ? paint.green("ok  ") : paint.tone.error("FAIL");
+	const lines = levels.flatMap(({ level, sentence, passed, judged, yours, ours, flood }) => {
+		const failure = judged ? paint.tone.error("FAIL") : paint.dim("--  ");
+		const mark = passed ? paint.green("ok  ") : failure;
 		const others = paint.dim(`gimps-node: ${ours}   plain flood: ${flood}`);
 		return [`  ${mark} Level ${level}: ${sentence}`, `         yours: ${yours}   ${others}`];
 	});
 	const passed = levels.every((level) => level.passed);
 	if (!passed) lines.push("", "What the judge saw:", ...saw.map((seen) => `  ${seen}`));
+	if (levels.some(({ judged }) => !judged)) lines.push("", TOO_BUSY);
 	process.stdout.write(isJson ? `${JSON.stringify({ passed, levels, saw })}\n` : `${lines.join("\n")}\n`);
 	process.exitCode = passed ? 0 : 1;
 }

@@ -4,6 +4,7 @@ import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../http/contract.ts";
 import type { NodeState } from "../../status/node-state.ts";
 import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import type { Find } from "../../status/merge-finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
 import type { ClusterConditions } from "../../cluster/network-conditions.ts";
@@ -12,7 +13,7 @@ import { type AssignmentView, clusterPicture, type ClusterView, type Member, sum
 import { EventLog } from "./event-log.ts";
 import { parseRecord } from "./log-sentences.ts";
 import type { Paint } from "./style.ts";
-import { openScreen, type Size } from "./screen.ts";
+import { openScreen } from "./screen.ts";
 
 /** How often the view is redrawn when nothing has changed, to keep its countdowns current. */
 const TICK_INTERVAL_MS = 1_000;
@@ -26,8 +27,16 @@ export interface LiveViewOptions {
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	readonly onQuit: () => void;
-	/** Renders the feedback on the student's file for a terminal of this size. Set only with --respond. */
-	readonly assignment?: ((size: Size) => AssignmentView) | undefined;
+	/** Set only with --respond. */
+	readonly assignment?: LiveAssignment | undefined;
+}
+
+/** The student's file, as the live view needs it. */
+export interface LiveAssignment {
+	readonly render: (columns: number) => AssignmentView;
+	readonly onKey: (key: string) => void;
+	/** The score, for the summary at the end; "" while the file is being checked. */
+	readonly result: () => string;
 }
 
 export function openLiveView({
@@ -49,6 +58,9 @@ export function openLiveView({
 	 */
 	const lastAnsweredPid = new Map<number, number | null>();
 
+	/** Every prime of this run by its exponent. The dashboard forgets those from before a reset, and so before a save. */
+	const allFinds = new Map<number, Find>();
+
 	const memberOf = (node: ClusterNode): Member => {
 		// `latest` holds the last event of each type that the dashboard has for this node.
 		const { name = null, latest = {} } = dashboard.nodes.list.find(({ id }) => id === node.id) ?? {};
@@ -61,18 +73,23 @@ export function openLiveView({
 	const view = (): ClusterView => {
 		// Exclude test broadcasts, which are recorded like primes with the exponent TEST_BROADCAST_EXPONENT.
 		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
+		for (const find of finds) allFinds.set(find.exponent, find);
 		return { dashboardUrl, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};
 	const draw = (): void => {
 		clearTimeout(drawTimer);
 		drawTimer = undefined;
-		screen.draw(
-			clusterPicture({ ...view(), assignment: assignment?.(screen.size) }, { ...screen.size, paint, now: Date.now() }),
-		);
+		const frame = { ...screen.size, paint, now: Date.now() };
+		screen.draw(clusterPicture({ ...view(), assignment: assignment?.render(frame.columns) }, frame));
 	};
 	const drawSoon = (): void => void (drawTimer ??= setTimeout(draw, DRAW_DELAY_MS));
 
-	const screen = openScreen({ onRedraw: draw, onQuit });
+	const onKey = (key: string): void => {
+		assignment?.onKey(key);
+		drawSoon();
+	};
+
+	const screen = openScreen({ onRedraw: draw, onQuit, onKey });
 	const tickTimer = setInterval(draw, TICK_INTERVAL_MS);
 	const subscriptions = [
 		dashboard.history.onChange(drawSoon),
@@ -102,9 +119,11 @@ export function openLiveView({
 			clearTimeout(drawTimer);
 			for (const unsubscribe of subscriptions) unsubscribe();
 			screen.close();
-			if (lastSentence !== undefined) {
-				process.stderr.write(`${summary(view(), startedAt, Date.now())}; ${lastSentence}\n`);
-			}
+			if (lastSentence === undefined) return;
+
+			const { members } = view();
+			const primes = summary({ members, finds: [...allFinds.values()] }, startedAt, Date.now());
+			process.stderr.write(`${[assignment?.result(), primes, lastSentence].filter(Boolean).join("; ")}\n`);
 		},
 	};
 }

@@ -1,14 +1,27 @@
 // Renders the checker's report on a student's solution (which rules pass, and what to fix next) for the terminal: for
 // `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
-import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, withCheckNote } from "../../teaching/exercise/rules.ts";
+import {
+	ALL_RULES,
+	firstFailing,
+	isFinished,
+	REQUIRED_RULES,
+	type Status,
+	withCheckNote,
+} from "../../teaching/exercise/rules.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";
 import { LABEL_COLUMNS, labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";
 import { wrap } from "./text-width.ts";
 import type { Paint } from "./style.ts";
 
-/** The verdict, and a line for each rule that applies. */
+/** Which hints to show, and what the student can do to get another, as in "press h". */
+export interface HintRequest {
+	readonly count: number;
+	readonly howToAsk: string;
+}
+
+/** The verdict, and a line for each rule that applies, except an open bonus rule that adviceLines() names. */
 export function ruleLines(report: Report, paint: Paint): string[] {
 	const marks: Readonly<Record<Status, string>> = {
 		holds: paint.green("ok  "),
@@ -16,7 +29,8 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 		waits: paint.dim("--  "),
 		absent: "",
 	};
-	const lines = ALL_RULES.flatMap((rule) => {
+	const advised = isFinished(report.statuses) && !report.isError ? firstFailing(report.statuses) : undefined;
+	const lines = ALL_RULES.filter((rule) => rule !== advised).flatMap((rule) => {
 		const status = report.statuses[rule.id];
 		const mark = status === "fails" && !REQUIRED_RULES.includes(rule) ? paint.dim("open") : marks[status];
 		return status === "absent" ? [] : `  ${mark} ${labelOf(rule)} ${withCheckNote(rule.text, status)}`;
@@ -33,16 +47,15 @@ export function ruleSummary(report: Report, paint: Paint): string {
 }
 
 /**
- * Renders advice on the problem that the student should fix next, with up to `hintCount` hints. The first hint states a
- * fact about the protocol; later ones reveal more. Lines are wrapped to `columns`, if given.
+ * Renders advice on the problem that the student should fix next, with the requested hints, and says how to get more.
+ * Lines are wrapped to `columns`, if given.
  */
-export function adviceLines(report: Report, paint: Paint, hintCount: number, columns?: number): string[] {
+export function adviceLines(report: Report, paint: Paint, request: HintRequest, columns?: number): string[] {
 	const fit = (text: string, start = ""): string[] =>
 		columns === undefined ? [start + text] : wrap(text, columns, start);
 	const advice = adviceOf(report);
 	const heading = sanitize(advice.heading);
-	const hints = advice.hints.slice(0, hintCount).map((text) => ({ label: "Hint", text }));
-	const details = [...advice.details, ...hints].flatMap(({ label, text }) =>
+	const details = [...advice.details, ...hintRows(advice.hints, request)].flatMap(({ label, text }) =>
 		text
 			.split("\n")
 			.flatMap((line, index) =>
@@ -51,4 +64,12 @@ export function adviceLines(report: Report, paint: Paint, hintCount: number, col
 	);
 	const styled = paint.bold(isFinished(report.statuses) ? paint.green(heading) : heading);
 	return [...fit(advice.isError ? paint.tone.error(heading) : styled), ...details];
+}
+
+function hintRows(hints: readonly string[], { count, howToAsk }: HintRequest): Report["details"] {
+	const rows = hints.slice(0, count).map((text, index) => ({ label: `Hint ${index + 1}`, text }));
+	if (count >= hints.length) return rows;
+
+	const offer = count === 0 ? `For a hint, ${howToAsk}.` : `There are more hints: ${howToAsk}.`;
+	return [...rows, { label: "Help", text: offer }];
 }

@@ -16,14 +16,18 @@ interface ScreenEvents {
 	readonly onRedraw: () => void;
 	/** Called when the user presses Ctrl-C or q. */
 	readonly onQuit: () => void;
+	/** Called with any other key. */
+	readonly onKey?: (key: string) => void;
 }
 
 const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
 
 const CTRL_C = "\u0003";
 const CTRL_L = "\f";
+/** Starts the sequence that a key such as Home sends, whose letters were not typed. */
+const ESCAPE = "\u001B";
 
-export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
+export function openScreen({ onRedraw, onQuit, onKey }: ScreenEvents) {
 	const { stdout, stdin } = process;
 	let drawn: readonly string[] = [];
 	let isOpen = true;
@@ -37,6 +41,7 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 		const text = bytes.toString("latin1");
 		if (text.includes(CTRL_C) || text === "q") onQuit();
 		else if (text.includes(CTRL_L)) redraw();
+		else if (!text.includes(ESCAPE)) for (const key of text) onKey?.(key);
 	};
 	const close = (): void => {
 		if (!isOpen) return;

@@ -29,6 +29,11 @@ export function programNodeId(basePort: number, index: number): number {
 	return basePort + 2 * PORT_OFFSET * Math.floor(index / IDS_PER_BLOCK) + (index % IDS_PER_BLOCK);
 }
 
+/** The id from which the relay sends test broadcasts. It lies between the nodes' ids and their programs' ports. */
+export function injectorIdOf(basePort: number): number {
+	return basePort + PORT_OFFSET - 1;
+}
+
 interface ProgramsOptions {
 	readonly basePort: number;
 	readonly folder: string;
@@ -48,9 +53,7 @@ export class Programs {
 
 	constructor(options: ProgramsOptions) {
 		const { basePort, warn } = options;
-		// The relay needs an id of its own for test broadcasts. This one lies between the ids of the nodes and the ports of
-		// their programs.
-		const injectorId = basePort + PORT_OFFSET - 1;
+		const injectorId = injectorIdOf(basePort);
 		const reportedFloods = new Set<number>();
 		const onFlood = (id: number): void => {
 			if (!reportedFloods.has(id)) warn(`node ${id} is sending too many messages and is being throttled`);

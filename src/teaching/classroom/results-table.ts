@@ -1,10 +1,12 @@
 // Formats results.csv, the teacher's spreadsheet of a class: one row per student, with the levels and rules passed and
 // the primes found. class-files.ts saves it.
 import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import { countRequired, isFinishedList, REQUIRED_RULES } from "../exercise/rules.ts";
 import { formatCsv } from "./csv.ts";
 import type { ClassData } from "./student-record.ts";
 
 const COLUMNS = ["name", "node", "level passed", "levels passed at", "next rule", "primes found"];
+const SCORE_COLUMNS = ["finished", "required rules", "bonus rules"];
 
 export function formatResults({ records, finds }: ClassData, separator: string): string {
 	const hasRules = records.some(({ rules }) => rules.length > 0);
@@ -13,10 +15,26 @@ export function formatResults({ records, finds }: ClassData, separator: string):
 		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== TEST_BROADCAST_EXPONENT);
 		const row = [name, id, level, times.join(" "), next, found.map(({ exponent }) => `2^${exponent} - 1`).join(", ")];
 		const bestResult = formatRules(best) || `level ${passed.length}`;
-		return [...row, ...(hasRules ? [formatRules(rules)] : []), bestResult, score || ""];
+		return [
+			...row,
+			...(hasRules ? [formatRules(rules)] : []),
+			bestResult,
+			score || "",
+			...(hasRules ? scoreCells(best) : []),
+		];
 	});
-	const table = [[...COLUMNS, ...(hasRules ? ["rules passed"] : []), "best result", "challenge score"], ...rows];
-	return formatCsv(table, separator);
+
+	const header = [...COLUMNS, ...(hasRules ? ["rules passed"] : []), "best result", "challenge score"];
+	return formatCsv([[...header, ...(hasRules ? SCORE_COLUMNS : [])], ...rows], separator);
+}
+
+/** The score as the student sees it, with the bonus rules apart. Empty for a student who does not use the browser. */
+function scoreCells(rules: readonly boolean[]): (string | number)[] {
+	if (rules.length === 0) return SCORE_COLUMNS.map(() => "");
+
+	const required = countRequired(rules);
+	const bonus = rules.filter(Boolean).length - required;
+	return [isFinishedList(rules) ? "yes" : "no", `${required} of ${REQUIRED_RULES.length}`, bonus];
 }
 
 /** Formats the passed rules as "7 of 9", because a spreadsheet would read 7/9 as a date. */

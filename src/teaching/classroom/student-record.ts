@@ -2,6 +2,7 @@
 // or removed.
 import type { Find } from "../../status/merge-finds.ts";
 import * as s from "../../common/lenient.ts";
+import { countRequired } from "../exercise/rules.ts";
 
 /** What class.json stores about a student. */
 const RECORD = s.object({
@@ -14,7 +15,7 @@ const RECORD = s.object({
 	next: s.text(),
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
 	rules: s.list(s.boolean()),
-	/** The value of `rules` for the version of the student's code that passed the most rules. */
+	/** The value of `rules` for the version of the student's code that passed the most required rules. */
 	best: s.list(s.boolean()),
 	/** The fewest messages per prime with which the student has reached all nodes in the challenge; 0 for none. */
 	score: s.number(),
@@ -36,8 +37,11 @@ export function parseRecord(raw: unknown): StudentRecord {
 	return { ...record, best: betterOf(record.best, record.rules) };
 }
 
+/** Compares two results by their required rules. Bonus rules only break a tie. */
 export function betterOf(best: boolean[], latest: boolean[]): boolean[] {
-	return best.length === 0 || latest.filter(Boolean).length > best.filter(Boolean).length ? latest : best;
+	const lead =
+		countRequired(latest) - countRequired(best) || latest.filter(Boolean).length - best.filter(Boolean).length;
+	return best.length === 0 || lead > 0 ? latest : best;
 }
 
 export interface ClassData {

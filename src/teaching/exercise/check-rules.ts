@@ -1,9 +1,9 @@
 // Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For the rule to work on
 // next, it keeps the simplest call that breaks it.
 import { Attribution } from "./attribution.ts";
-import { type Case, CASES } from "./cases.ts";
+import { type Case, casesFor } from "./cases.ts";
 import { violationsOf } from "./expectations.ts";
-import type { Language } from "./languages.ts";
+import type { Code } from "./languages.ts";
 import type { Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
 import { breaks, hasThrown, passes, runCase, type Trial } from "./trial.ts";
@@ -21,10 +21,10 @@ export interface Verdict {
 	readonly evidence: Evidence | null;
 }
 
-export function checkRules(program: Program, language: Language): Verdict {
+export function checkRules(program: Program, source: Code): Verdict {
 	const { routines = {} } = program.respond;
-	const cases = CASES.filter(({ input }) => typeof input !== "string" || input in routines);
-	const run = (testCase: Case): Trial => runCase(testCase, program, language);
+	const cases = casesFor(source).filter(({ input }) => typeof input !== "string" || input in routines);
+	const run = (testCase: Case): Trial => runCase(testCase, program, source.language);
 	const attribution = new Attribution(cases.map(run), run);
 	const { trials } = attribution;
 	const statuses = {} as Record<RuleId, Status>;

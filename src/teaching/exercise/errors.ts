@@ -38,14 +38,7 @@ const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] 
 		/"to" must be a list/,
 		"A node id is a number, and even a single id must be wrapped in [ ]. state.peers is already a list.",
 	],
-	[
-		/exponent and sender must/,
-		"The prime is stored as its exponent, which is the message's data. Its finder is msg_originator.",
-	],
-	[
-		/only the forwarder of a message/,
-		"The peer to mark as alive is msg_forwarder, and for a PRIME also msg_originator.",
-	],
+	[/not recorded as the largest: the /, "A prime and its finder are whole numbers: an exponent, and a node's id."],
 	[
 		/no such action|is not an action/,
 		'Each action is one object, whose "do" is "hear", "remember", "believe" or "send".',
@@ -67,6 +60,22 @@ export function splitError(reason: string): { readonly summary: string; readonly
 	const subject = rest.startsWith(":") ? "An action is not valid" : "The value from your code";
 	return { summary: subject + rest.replace(/bad-field (\w+)/, "its $1 is missing or wrong"), value };
 }
+
+/** The advice for code that ran out of time while it handled a message of this type, if any. */
+export function adviceOnHang(messageType: string | undefined): string {
+	const loop = "Look for a loop whose condition never becomes false.";
+	return messageType === "PRIME" ? `${loop} If your code tests the prime, remove that test: the node does it.` : loop;
+}
+
+/**
+ * Whether a real node's error is a timeout. In a solution that passes all rules, that is no mistake: such code tests
+ * each prime itself, and the primes have become too large for it.
+ */
+export function isTimeoutReason(reason: string): boolean {
+	return /timed out/.test(reason);
+}
+
+export const SLOW_TEST_NOTE = "Your function ran out of time on a large prime. It need not test primes: the node does.";
 
 /** Whether the checker's message already reports this error of a running node. `at` is FILE:LINE. */
 export function reportsError(message: string, { at, reason }: Readonly<Record<"at" | "reason", string>>): boolean {

@@ -16,7 +16,7 @@ import { emptyTrace, type Trace } from "./trace.ts";
 
 interface Run {
 	readonly trace: Trace;
-	/** The first call of the student's code that threw an error or, if no rule fails, made an invalid send. */
+	/** The first call of the student's code that threw an error or, if no rule fails, returned an invalid action. */
 	readonly failed: CallRecord | null;
 	/** What the student's file printed while it was loading. */
 	readonly printedAtLoad: readonly string[];
@@ -79,7 +79,7 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 			printedAtLoad,
 		};
 	} else {
-		const verdict = checkRules(program, source.language);
+		const verdict = checkRules(program, source);
 		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
 		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer);
 		const isWorthRepairing = !skips.includes("repair") && program.timedOut === null && isAttempted(source, verdict);

@@ -1,7 +1,7 @@
 // Compares the actions that one call of the student's code returned with what the exercise's rules (rules.ts) require.
 // check-rules.ts uses it for each test case (cases.ts). Each mismatch becomes a Violation, which says what should have
 // happened and reminds the student of the protocol, but never guesses at the cause.
-import type { Message, Prime } from "../../protocol/respond.ts";
+import type { Action, Message, Prime } from "../../protocol/respond.ts";
 import { type Case, isDuplicate } from "./cases.ts";
 import { explainError } from "./errors.ts";
 import type { CallRecord } from "./program.ts";
@@ -16,6 +16,7 @@ export interface Violation {
 	readonly reminder: string;
 }
 
+type Send = Extract<Action, { readonly do: "send" }>;
 type Violations = Generator<Violation>;
 type Effects = ReturnType<typeof effectsOf>;
 
@@ -63,7 +64,9 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
  * violations. `now` is in seconds.
  */
 export function violationsOfValues({ message, wrongValues }: CallRecord, now: number): Violation[] {
-	return wrongValues.map((wrong) => {
+	return wrongValues.flatMap((wrong) => {
+		// A key of the student's own may be a misspelling, but breaks no rule by itself.
+		if (wrong.kind === "key") return [];
 		if (wrong.kind === "msg_id") {
 			return broken("copy", `give the copy msg_id ${message!.msg_id}, not ${wrong.value}`, COPY_REMINDER);
 		}
@@ -80,11 +83,19 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 	});
 }
 
+/** Reports the invalid actions whose effect violationsOf() cannot see. */
+export function violationsOfRefused(testCase: Case, { refused, message }: CallRecord): Violation[] {
+	const sends = refused.flatMap(({ action, reason }) => (action?.do === "send" ? { action, reason } : []));
+	const acceptsProbe = message?.msg_type !== "PRIME" && refused.some(({ kind }) => kind === "believe");
+	const onProbe = broken("accept", "keep its largest prime", "Only a PRIME announces a prime.");
+	return [...violationsOfSends(testCase, sends), ...(acceptsProbe ? [onProbe] : [])];
+}
+
 /**
  * Reports an invalid PING or PONG, and a forbidden send that violationsOf() misses because it has no valid recipient.
  * For a copy of a PRIME, violationsOf() compares every field anyway.
  */
-export function violationsOfSends(testCase: Case, { refused }: CallRecord): Violation[] {
+function violationsOfSends(testCase: Case, refused: readonly { action: Send; reason: string }[]): Violation[] {
 	const { input, earlier } = testCase;
 	const rule = typeof input === "string" ? null : ruleAgainstSending(input, testCase);
 	if (rule !== null) {
@@ -168,14 +179,16 @@ function* checkOwnMessages(
 }
 
 function* checkFind(
-	{ data, msg_originator: finder }: Prime,
+	{ data, msg_originator: finder, msg_forwarder: sender }: Prime,
 	{ largest }: Case,
 	{ accepted, alive }: Effects,
 ): Violations {
 	const { exponent = largest.exponent, sender: credited = largest.finder } = accepted ?? {};
 	const should = `accept ${data} as found by ${nameOf(finder)}`;
 	if (data <= largest.exponent) {
-		if (exponent !== largest.exponent || credited !== largest.finder) {
+		// The protocol breaks a tie by the lower id, and the original exercise keeps the first finder. Both are correct.
+		const winsTie = data === largest.exponent && credited === finder && finder < largest.finder;
+		if (exponent !== largest.exponent || (credited !== largest.finder && !winsTie)) {
 			yield broken(
 				"accept",
 				`keep ${largest.exponent}, and the credit for ${nameOf(largest.finder)}`,
@@ -189,7 +202,11 @@ function* checkFind(
 			"The exponent is in data. If it is larger than biggest_prime, accept it, regardless of the ttl.",
 		);
 	} else if (credited !== finder) {
-		yield broken("accept", should, "The finder is msg_originator. The forwarder only passed the prime on.");
+		const reminder =
+			credited === sender
+				? "The finder is msg_originator. The forwarder only passed the prime on."
+				: "The node credits whoever is in biggest_prime_sender. That has to become the message's originator.";
+		yield broken("accept", should, reminder);
 	}
 	if (!alive.includes(finder)) {
 		yield broken(
@@ -200,7 +217,7 @@ function* checkFind(
 	}
 }
 
-function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects): Violations {
+function* checkForwarding(message: Prime, { id, peers }: Case, { sent, alive }: Effects): Violations {
 	const { ttl, msg_forwarder: sender, msg_originator: finder } = message;
 	const copies = sent.filter(({ msg_type, to }) => msg_type !== "PONG" || to !== sender);
 	if (copies.length < sent.length) yield broken("pong", "send no PONG", "Only a PING is answered.");
@@ -212,6 +229,8 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 	const forward = `forward it to ${namesOf(others)}`;
 	const only = others.length > 0 ? `${forward} only` : "send no copy";
 	const recipients = copies.map(({ to }) => to);
+	// A node that the call has wrongly made a peer gets a copy too. That follows from the first mistake.
+	const isPeer = (node: number): boolean => others.includes(node) || alive.includes(node);
 	if (!others.every((peer) => recipients.includes(peer))) {
 		yield ttl === 1
 			? broken(
@@ -228,7 +247,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 	for (const [index, copy] of copies.entries()) {
 		if (copy.to === sender || copy.to === finder) {
 			yield broken("not-back", only, "Two nodes already have the prime: msg_forwarder and msg_originator.");
-		} else if (!others.includes(copy.to) || recipients.indexOf(copy.to) < index) {
+		} else if (!isPeer(copy.to) || recipients.indexOf(copy.to) < index) {
 			yield broken(
 				"forward",
 				others.length > 0 ? `${only}, and once` : only,

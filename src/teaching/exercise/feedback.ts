@@ -12,7 +12,7 @@ import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
 import type { Evidence } from "./check-rules.ts";
-import { explainError, splitError } from "./errors.ts";
+import { adviceOnHang, explainError, splitError } from "./errors.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
 import { commentedLines, stepFor } from "./functions.ts";
 import { hintsFor } from "./hints.ts";
@@ -69,7 +69,7 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	if (outcome.type === "load-error") return onLoadError(outcome, source);
 	if (outcome.type === "hang") {
 		const { call, line, printed } = outcome;
-		const advice = "Look for a loop whose condition never becomes false.";
+		const advice = adviceOnHang(call?.message?.msg_type);
 		return {
 			tone: "error",
 			title: describeFailure(outcome),
@@ -191,7 +191,14 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 		{ label: "It should", text: `${violations.find((violation) => violation.rule === rule)!.should}.` },
 	];
 	const [refusal] = call.refused;
-	if (refusal !== undefined) rows.push({ label: "Note", text: `${refusal.summary}. ${explainError(refusal.reason)}` });
+	if (refusal !== undefined) {
+		rows.push({ label: "Note", text: `${refusal.summary}. ${explainError(refusal.reason)}`.trim() });
+	}
+	const ownKeys = call.wrongValues.flatMap((wrong) => (wrong.kind === "key" ? `STATE[${wrong.value}]` : []));
+	if (rule === "accept" && ownKeys.length > 0) {
+		const readKeys = 'STATE["biggest_prime"] and STATE["biggest_prime_sender"]';
+		rows.push({ label: "Note", text: `It set ${listOf(ownKeys)}, but the node reads ${readKeys}.` });
+	}
 	if (contrast !== "") rows.push({ label: "Compare", text: `The rule passes ${contrast}.` });
 	if (assigned.length > 0) {
 		const fields = listOf(assigned.map((name) => `state.${name}`));

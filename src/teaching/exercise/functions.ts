@@ -234,33 +234,6 @@ export function startOf(task: Task, language: Language): string {
 	return task === "exercise" ? FUNCTIONS[language].start : CHALLENGE_START[language];
 }
 
-/** Returns the starter code for `cluster --respond FILE`, in the language that the file's extension indicates. */
-export function starterOf(file: string): string {
-	const language = /\.py$/i.test(file) ? "py" : "js";
-	const mark = COMMENT[language];
-	const head = [
-		"Every node calls respond for each message that it receives. The nodes load this file whenever you save it.",
-		`Go through the steps below: remove the ${mark} before their code, and fill in each ${BLANK}.`,
-		...STARTER_NOTES[language],
-	];
-	const start = head.map((line) => `${mark} ${line}\n`).join("") + FUNCTIONS[language].start.replace(/.*\n/, "");
-	if (/\.c[jt]s$/i.test(file)) return start.replace("export default", "module.exports =");
-	if (!/\.m?ts$/i.test(file)) return start;
-	const typed = 'import type { Message, State } from "gimps-node/respond";\n\n$1state: State, message: Message';
-	return start.replace(/(export default function respond\()state, message/, typed);
-}
-
-const STARTER_NOTES: Readonly<Record<Language, readonly string[]>> = {
-	js: [
-		"A message has msg_type (PING, PONG or PRIME), msg_id, msg_forwarder (who sent this copy), msg_originator",
-		"(who created it), ttl, and data (the exponent p of the prime 2^p - 1). The node performs the actions that you return.",
-	],
-	py: [
-		"msg_forwarder sent this copy, msg_originator created the message, and data is the exponent p of the prime 2^p - 1.",
-		"The node provides MY_PORT, STATE, RECEIVED_MESSAGES, update_last_heard_from and send_message_to.",
-	],
-};
-
 /** Appends the empty routines of hard mode that the code does not have yet. */
 export function withRoutines(code: string, language: Language): string {
 	const missing = Object.entries(ROUTINES[language]).filter(

@@ -1,10 +1,49 @@
-// The hints that a student can ask for when a rule fails, from least to most revealing: what the protocol requires,
-// where the mistake is (if repair.ts has found it), and what to write.
+// The hints that a student can ask for when a rule fails, from least to most revealing: the idea, the names to use,
+// and the code. If repair.ts has found the mistake, the last two say where it is, and what to change.
 import type { Evidence } from "./check-rules.ts";
 import { withoutComments } from "../../respond/source-text.ts";
 import type { Code, Language } from "./languages.ts";
 import type { Repair } from "./repair.ts";
 import type { RuleId } from "./rules.ts";
+
+const EVICTION_NAMES = {
+	js: 'state.now, state.last_heard and the action "evict"',
+	py: 'time.time() and STATE["peers"]',
+};
+
+/** The second hint for each rule, which completes "You need ...". */
+const NAMES: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
+	alive: { js: 'the action "hear" and message.msg_forwarder', py: "update_last_heard_from and msg_forwarder" },
+	pong: {
+		js: 'message.msg_type, the action "send", message.msg_forwarder, state.id and state.msg_id',
+		py: "msg_type, send_message_to and msg_forwarder",
+	},
+	accept: {
+		js: 'message.data, state.biggest_prime, the action "believe" and message.msg_originator',
+		py: 'data, msg_originator, STATE["biggest_prime"] and STATE["biggest_prime_sender"]',
+	},
+	learn: { js: 'the action "hear" and message.msg_originator', py: "update_last_heard_from and msg_originator" },
+	forward: {
+		js: 'state.peers, the action "send" and a copy of the message',
+		py: 'a loop over STATE["peers"], and send_message_to with its parameter forwarded',
+	},
+	ttl: { js: "message.ttl twice: in a condition, and in the copy", py: "ttl twice: in a condition, and in the copy" },
+	copy: {
+		js: "the fields of the incoming message, and state.id",
+		py: "msg_originator, data, and the parameter forwarded of send_message_to",
+	},
+	duplicate: {
+		js: 'state.hasSeen, the action "remember" and an early return',
+		py: "RECEIVED_MESSAGES, msg_originator, msg_id and an early return",
+	},
+	"not-back": {
+		js: "message.msg_forwarder, message.msg_originator and state.id",
+		py: "msg_forwarder, msg_originator and MY_PORT",
+	},
+	ping: { js: 'state.peers, the action "send", state.id and state.msg_id', py: 'STATE["peers"] and send_message_to' },
+	evict: EVICTION_NAMES,
+	keep: EVICTION_NAMES,
+};
 
 const EVICTION = {
 	js: 'return { do: "evict", peer } for each peer with state.now - state.last_heard[peer] > 10',
@@ -18,7 +57,7 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 		py: "call update_last_heard_from(msg_forwarder) in the first line",
 	},
 	pong: {
-		js: 'return { do: "send", to: [message.msg_forwarder], message: pong } if message.msg_type === "PING". The pong has all six fields, with state.id as msg_forwarder and msg_originator',
+		js: 'return { do: "send", to: [message.msg_forwarder], message: { ...message, msg_type: "PONG", msg_id: state.msg_id, msg_forwarder: state.id, msg_originator: state.id } } if message.msg_type === "PING"',
 		py: 'call send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False) if msg_type == PING',
 	},
 	accept: {
@@ -30,8 +69,8 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 		py: "call update_last_heard_from(msg_originator) for a PRIME, outside any other condition",
 	},
 	forward: {
-		js: 'return { do: "send", to, message: copy }, where "to" is a list of ids from state.peers. Only the ttl decides whether to forward',
-		py: 'call send_message_to(peer, copy, True) inside a loop over STATE["peers"]. Only the ttl decides whether to forward',
+		js: 'return { do: "send", to: state.peers, message: { ...message, msg_forwarder: state.id } } for a PRIME. Only the ttl decides whether to forward',
+		py: 'call send_message_to(peer, {"msg_type": PRIME, "msg_originator": msg_originator, "ttl": ttl, "data": data}, True) for each peer in STATE["peers"]. Only the ttl decides whether to forward',
 	},
 	ttl: {
 		js: "test message.ttl > 0 first, and then make one copy with ttl: message.ttl - 1",
@@ -83,14 +122,16 @@ const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
 export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, source: Code): string[] {
 	// An exception may come from the code for any rule, so give hints only if repair.ts has found a fix.
 	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
+
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
 	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];
-	const isWritten = WRITTEN[rule][source.language].test(withoutComments(source).replaceAll(/\s/g, ""));
-	if (!isWritten) return [reminder, `One way is to ${SUGGESTIONS[rule][source.language]}.`];
-	return [
-		reminder,
-		"Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here.",
-	];
+
+	const { language } = source;
+	const isWritten = WRITTEN[rule][language].test(withoutComments(source).replaceAll(/\s/g, ""));
+	const last = isWritten
+		? "Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here."
+		: `One way is to ${SUGGESTIONS[rule][language]}.`;
+	return [reminder, `You need ${NAMES[rule][language]}.`, last];
 }
 
 function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {

@@ -202,7 +202,7 @@ export async function findRepair(
 		const isPromising = passes(runCase(testCase, program, source.language), rule);
 		if (program.timedOut !== null) break;
 		if (!isPromising) continue;
-		const after = checkRules(program, source.language);
+		const after = checkRules(program, source);
 		if (program.firstFailed !== null || required.some(({ id }) => after.statuses[id] !== "holds")) continue;
 		if (after.evidence === null || repair.meaning !== "") return repair;
 		if (unchecked.some(({ id }) => after.statuses[id] === "fails")) continue;

@@ -140,9 +140,14 @@ export function isFinishedList(rules: readonly boolean[]): boolean {
 	return REQUIRED_RULES.every((_, index) => rules[index] === true);
 }
 
+/** How many of the required rules pass, given the `rules` list of a Grade. */
+export function countRequired(rules: readonly boolean[]): number {
+	return rules.slice(0, REQUIRED_RULES.length).filter(Boolean).length;
+}
+
 /** A student's progress, as shown to the teacher of a class. */
 export interface Grade {
-	/** The equivalent level of `gimps-node judge`: one below the lowest level with a failing rule. */
+	/** The equivalent level of `gimps-node judge`: one below the lowest level with a failing required rule. */
 	readonly level: number;
 	/** Whether each applicable rule passes, in the order of ALL_RULES. */
 	readonly rules: readonly boolean[];
@@ -151,15 +156,14 @@ export interface Grade {
 }
 
 /**
- * The level of `gimps-node judge` that is credited to a function with no failing rule. A real node that runs such a
- * function passes levels 1 to 7.
+ * The level of `gimps-node judge` that is credited to a finished function. With the bonus rule, a real node that runs
+ * it passes levels 1 to 7.
  */
 const TOP_LEVEL = 7;
 
 export function gradeOf(statuses: Statuses): Grade {
 	const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent");
-	// The bonus rule limits the level only once it is the student's next step.
-	const unmet = rules.filter(({ id, isOurs }) => statuses[id] === "fails" && (!isOurs || isFinished(statuses)));
+	const unmet = REQUIRED_RULES.filter(({ id }) => statuses[id] === "fails");
 	return {
 		level: Math.min(TOP_LEVEL, ...unmet.map(({ level }) => level - 1)),
 		rules: rules.map(({ id }) => statuses[id] === "holds"),

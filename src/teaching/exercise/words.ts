@@ -42,7 +42,9 @@ export function describeActions({ actions, wrongValues, error }: CallRecord): st
 	for (const wrong of wrongValues) {
 		if (wrong.kind === "msg_id") wrongParts.add(`gave the copy msg_id ${wrong.value}`);
 		else if (wrong.kind === "removed") wrongParts.add(`removed the peer ${nameOf(wrong.peer)}`);
-		else if (alive.delete(wrong.peer)) wrongParts.add(`stored ${wrong.value} for ${nameOf(wrong.peer)}`);
+		else if (wrong.kind === "timestamp" && alive.delete(wrong.peer)) {
+			wrongParts.add(`stored ${wrong.value} for ${nameOf(wrong.peer)}`);
+		}
 	}
 	const evicted = actions.flatMap((action) => (action.do === "evict" ? action.peer : []));
 	const recipients = new Map<string, number[]>();

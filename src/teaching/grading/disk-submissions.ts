@@ -20,8 +20,11 @@ export function asDownload(submission: Submission | Unreadable): Download {
 	return { tree: { name: basename(path), path, children: null }, files, submission };
 }
 
-/** Reads a folder or a zip archive. The names of the submissions begin with its path. */
-export async function readDownload(download: string): Promise<Download> {
+/**
+ * Reads a folder or a zip archive. The names of the submissions begin with its path. If `only` is given, the folder's
+ * other entries are skipped.
+ */
+export async function readDownload(download: string, only?: ReadonlySet<string>): Promise<Download> {
 	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
@@ -30,7 +33,9 @@ export async function readDownload(download: string): Promise<Download> {
 	const rawPaths = new Map<string, Buffer>();
 	const list = (path: string): string[] => {
 		const parent = rawPaths.get(path) ?? Buffer.from(path || "./");
-		return readdirSync(parent, { withFileTypes: true, encoding: "buffer" }).map((entry) => {
+		const entries = readdirSync(parent, { withFileTypes: true, encoding: "buffer" });
+		const chosen = entries.filter(({ name }) => path !== root || only === undefined || only.has(name.toString()));
+		return chosen.map((entry) => {
 			const raw = Buffer.concat([parent, entry.name]);
 			const isFolder = entry.isSymbolicLink() ? isFollowed(raw, parent, path === root) : entry.isDirectory();
 			const slash = isFolder ? "/" : "";

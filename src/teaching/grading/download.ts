@@ -12,7 +12,7 @@ import { identify } from "./identity.ts";
 import type { Layout } from "./layouts.ts";
 import { Rosters } from "./rosters.ts";
 import { readWork, type Student, type Work } from "./student-work.ts";
-import { detectPlatforms, findStudents } from "./students.ts";
+import { detectPlatforms, findListedStudents, findStudents } from "./students.ts";
 import { languageOf, type Submission, type Unreadable } from "./submissions.ts";
 import { applyTemplate, normalize, type Template } from "./template.ts";
 
@@ -69,7 +69,7 @@ export async function readClass(
 	const trees = template ? unmarked.map((tree) => applyTemplate(tree, template)) : markTemplateFiles(unmarked);
 	const parts = trees.map((tree, index) => ({
 		...downloads[index]!,
-		...studentsIn(tree, layout, template !== undefined),
+		...studentsIn(tree, layout, template !== undefined, trees.length > 1),
 	}));
 	const allStudents = parts.flatMap(({ students }) => students);
 	const identities = await identifyAll(parts, layout);
@@ -121,8 +121,13 @@ function describeTemplate(trees: readonly Entry[], downloads: readonly Download[
 	return `${count} submitted ${count === 1 ? "file matches the template and earns" : "files match the template and earn"} no points.`;
 }
 
-function studentsIn(tree: Entry, layout: Layout, hasTemplate: boolean): ReturnType<typeof findStudents> {
-	if (tree.children !== null) return findStudents(tree, layout, hasTemplate);
+function studentsIn(
+	tree: Entry,
+	layout: Layout,
+	hasTemplate: boolean,
+	isListed: boolean,
+): ReturnType<typeof findStudents> {
+	if (tree.children !== null) return (isListed ? findListedStudents : findStudents)(tree, layout, hasTemplate);
 	return { students: [{ platforms: [], entries: [tree], files: [], helpers: [] }], notes: [] };
 }
 

@@ -4,8 +4,8 @@
 // `respond`. The template is the set of files that the lecturer gave out: "starter" code to fill in, and other
 // "handouts".
 import { decodeSource } from "../../common/text-encoding.ts";
-import { starterOf } from "../exercise/functions.ts";
 import type { Code, Language } from "../exercise/languages.ts";
+import { isUntouchedStarter } from "../exercise/starters.ts";
 import type { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isTestFile, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { folderOf, isClutter, isOtherArchive, isZip, NOT_A_ZIP } from "./file-source.ts";
@@ -207,7 +207,7 @@ async function inspect(path: string, read: ReadFile): Promise<Pick<Entry, "respo
 }
 
 function respondIn({ code, language }: Code, path: string): Entry["respond"] {
-	if (code.trim() === starterOf(path).trim() || isSkeleton({ code, language })) return "starter";
+	if (isUntouchedStarter(code, path) || isSkeleton({ code, language })) return "starter";
 	if (DEFINES_RESPOND[language].test(code) || UNNAMED_RESPOND.every((part) => part.test(code))) return "defines";
 	return EXPORTS_RESPOND[language].test(code) && !isTestFile(path) ? "exports" : undefined;
 }

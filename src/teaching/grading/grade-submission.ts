@@ -5,8 +5,7 @@ import { feedbackOn } from "../exercise/feedback.ts";
 import type { loadJavaScript } from "../exercise/load-javascript.ts";
 import { createPython, loadSource, type LoadText } from "../exercise/load-source.ts";
 import type { CallInput } from "../exercise/program.ts";
-import { type LoadedFunction, PYTHON_FILE } from "../exercise/loaded-function.ts";
-import type { Routine } from "../exercise/rules.ts";
+import { PYTHON_FILE } from "../exercise/loaded-function.ts";
 import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../respond/python/python-respond.ts";
 import type { ReadUsage } from "../../respond/work-clock.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
@@ -19,10 +18,10 @@ export interface Job {
 	/** Whether to compute hints. That means trying out fixes on the student's code, which can take several seconds. */
 	readonly wantsHints: boolean;
 	/**
-	 * The student's routines that had to be stopped in an earlier run of this submission. They are skipped, and their
-	 * rules fail.
+	 * The kinds of calls (see kindOfCall()) that had to be stopped in an earlier run of this submission. They are skipped,
+	 * and count as errors.
 	 */
-	readonly failedRoutines: readonly Routine[];
+	readonly stoppedKinds: readonly string[];
 }
 
 export type WorkerMessage =
@@ -79,10 +78,12 @@ export class SubmissionChecker {
 		}
 	}
 
-	async #evaluate({ submission, wantsHints, failedRoutines }: Job): Promise<Outcome> {
+	async #evaluate({ submission, wantsHints, stoppedKinds }: Job): Promise<Outcome> {
 		const { code, language } = submission;
 		const loadText = await this.#prepareLanguage(submission);
 		const onCall = (call: CallInput | null): void => {
+			if (stoppedKinds.includes(call?.kind ?? "")) throw new Error("the call had to be stopped");
+
 			// Each test case imports the student's file again, so collect the garbage of earlier cases before it counts
 			// against the memory limit.
 			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
@@ -94,7 +95,7 @@ export class SubmissionChecker {
 			language,
 			load: async (text) => {
 				onCall(null);
-				return withFailing(failedRoutines, await loadSource({ code: text, language }, loadText));
+				return loadSource({ code: text, language }, loadText);
 			},
 			observer: { onCall, onReturn: () => {} },
 			skips: wantsHints ? ["simulation"] : ["simulation", "repair"],
@@ -114,16 +115,6 @@ export class SubmissionChecker {
 		const pyodide = await startInterpreter();
 		return { python: createPython(pyodide, { readUsage }), memory, gc: pyodide.pyimport("gc") as Interpreter["gc"] };
 	}
-}
-
-function withFailing(routines: readonly Routine[], loaded: LoadedFunction): LoadedFunction {
-	for (const name of routines) {
-		const fail = (): never => {
-			throw new Error(`${name} had to be stopped`);
-		};
-		Object.assign(loaded.respond.routines ?? {}, { [name]: fail });
-	}
-	return loaded;
 }
 
 function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Findings, "statuses"> & Partial<Findings> {

@@ -47,7 +47,8 @@ export class Grader {
 	 */
 	async withHints(submission: Submission | Unreadable, report: Report, signal?: AbortSignal): Promise<Report> {
 		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;
-		const run = await this.#run({ submission, wantsHints: true, failedRoutines: [] }, signal);
+
+		const run = await this.#run({ submission, wantsHints: true, stoppedKinds: [] }, signal);
 		return { ...report, hints: run.report.hints };
 	}
 

@@ -16,7 +16,7 @@ import {
 	PLATFORMS,
 	versionIn,
 } from "./file-names.ts";
-import { isOtherCode } from "./file-source.ts";
+import { baseName, isOtherCode } from "./file-source.ts";
 import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths, type OwnFile } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
 import { filesOf, importsOf, type Student } from "./student-work.ts";
@@ -76,6 +76,19 @@ export function findStudents(
 		});
 	};
 	return { students: [...labelled.map(({ entries }) => studentOf(entries, platforms)), ...othersIn(root)], notes };
+}
+
+/**
+ * Like findStudents(), for one of several folders or archives that the lecturer has listed, as with `class/*`. It is
+ * one student's work, unless it would count as a group of students inside the class's folder, too.
+ */
+export function findListedStudents(root: Entry, layout: Layout, hasTemplate: boolean): ReturnType<typeof findStudents> {
+	const named = { ...root, name: baseName(root.path.replace(/\/$/, "")) };
+	const isGroup =
+		layout !== "auto" ||
+		holdsStudents(named, false, hasTemplate) ||
+		labelledIn(root, detectPlatforms(root, layout, hasTemplate)).length > 0;
+	return isGroup ? findStudents(root, layout, hasTemplate) : { students: [studentOf([root])], notes: [] };
 }
 
 function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = []): Student {

@@ -1,7 +1,8 @@
 // Waits for the report of the worker that grades one submission (grade-submission.ts). Whatever the student's code
 // does, there is a report within a bounded time: the worker may loop, crash, or send anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
-import { HARD_RULES, isFinished, type Routine } from "../exercise/rules.ts";
+import { HARD_RULES, isFinished } from "../exercise/rules.ts";
+import { adviceOnHang } from "../exercise/errors.ts";
 import type { Language } from "../exercise/languages.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
@@ -19,6 +20,8 @@ const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 4_000, py: LOAD_
 const TOTAL_LIMIT_MS = 30_000;
 /** The time limit for starting the worker and Python, which allows for a slow machine. */
 const START_LIMIT_MS = 120_000;
+/** The number of kinds of calls. The worker names the kind, and the student's code can make it name any number. */
+const MAX_RERUNS = 8;
 const POLL_INTERVAL_MS = 100;
 /** Matches the error for a missing Python module or JavaScript package, and captures its name. */
 const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
@@ -43,6 +46,8 @@ export interface Run {
 	 * loading, and null if the code was not stopped.
 	 */
 	readonly stoppedIn: string | null;
+	/** If a call exceeded its time limit, its kind (see kindOfCall()). */
+	readonly hungKind?: string;
 	/** Whether the worker finished normally, so that its host process or iframe can be reused for the next submission. */
 	readonly isReusable: boolean;
 }
@@ -57,15 +62,15 @@ interface Dependencies {
 }
 
 /**
- * Grades a submission, running it more than once if necessary. If an optional hard-mode routine has to be stopped, the
- * submission is checked again without it, so that the student loses only that routine's bonus.
+ * Grades a submission, running it more than once if necessary. If a call hangs, or a hard-mode routine has to be
+ * stopped, the submission is checked again without calls of that kind, so that only the rules that need them fail.
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
-	const failedRoutines: Routine[] = [];
+	const stoppedKinds: string[] = [];
 	let first: Report | undefined;
 	for (;;) {
-		const { report, stoppedIn } = await run({ submission, wantsHints: false, failedRoutines });
+		const { report, stoppedIn, hungKind } = await run({ submission, wantsHints: false, stoppedKinds });
 		first ??= report;
 		const lacksFile = submission.isIncomplete && report.title === submission.omission;
 		if (lacksFile && !isFinished(report.statuses)) return notGradedReport(submission.file, submission.omission);
@@ -75,9 +80,10 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 			return { ...notGradedReport(submission.file, cause), line: report.line };
 		}
 		if (stoppedIn === null) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
-		const routine = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine;
-		if (routine === undefined || failedRoutines.includes(routine)) return report;
-		failedRoutines.push(routine);
+
+		const kind = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine ?? hungKind;
+		if (!kind || stoppedKinds.includes(kind) || stoppedKinds.length === MAX_RERUNS) return report;
+		stoppedKinds.push(kind);
 	}
 }
 
@@ -106,6 +112,12 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		if (call === undefined) reject(new GradingError(text));
 		else resolve({ report: failureReport(file, text), stoppedIn: nameOf(call), isReusable: false });
 	};
+	const failAsHang = (limitMs: number): void => {
+		const title = `${describeHang(call)} ${describeTimeLimit(limitMs)}`;
+		const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
+		const report = parseReport(file, { isError: true, title, details });
+		resolve({ report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false });
+	};
 	const checkTime = (): void => {
 		const ms = elapsedMs();
 		callMs += ms;
@@ -113,14 +125,14 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		const limitMs = (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
 		if (call === undefined) {
 			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
-		} else if (callMs > limitMs) fail(`${describeHang(call)} ${describeTimeLimit(limitMs)}`);
+		} else if (callMs > limitMs) failAsHang(limitMs);
 		else if (totalMs > TOTAL_LIMIT_MS) fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
 	};
 	const onMessage = (message: unknown): void => {
 		const { type, findings, hasTimedOut, reason, call: next = null } = fieldsOf(message);
 		if (type === "findings") {
-			const stoppedIn = hasTimedOut === true ? nameOf(call) : null;
-			resolve({ report: parseReport(file, findings), stoppedIn, isReusable: true });
+			const stop = hasTimedOut === true ? { stoppedIn: nameOf(call), hungKind: kindOf(call) } : { stoppedIn: null };
+			resolve({ report: parseReport(file, findings), ...stop, isReusable: true });
 		} else if (type === "broken") fail(textOf(reason, 1_000));
 		else if (type === "calling") {
 			if (call === undefined) totalMs = 0;
@@ -143,9 +155,16 @@ function nameOf(call: unknown): string {
 	return textOf(fieldsOf(call)["name"]);
 }
 
+function kindOf(call: unknown): string {
+	return textOf(fieldsOf(call)["kind"]);
+}
+
+function messageTypeOf(call: unknown): string {
+	return textOf(fieldsOf(fieldsOf(call)["message"])["msg_type"]);
+}
+
 function describeHang(call: unknown): string {
 	if (call === null) return "The file never finishes loading.";
-	const { name, message } = fieldsOf(call);
-	const type = textOf(fieldsOf(message)["msg_type"]);
-	return type === "" ? `${textOf(name)} never returns.` : `The function never returns when it gets a ${type}.`;
+	const type = messageTypeOf(call);
+	return type === "" ? `${nameOf(call)} never returns.` : `The function never returns when it gets a ${type}.`;
 }

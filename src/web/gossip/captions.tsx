@@ -4,7 +4,7 @@
 import type { ComponentChild } from "preact";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
-import { creditedFinders } from "../model/agreement.ts";
+import { creditedFinders, hasFalseCredit } from "../model/agreement.ts";
 import { network, type ShownLink } from "../model/network.ts";
 import {
 	type Broadcast,
@@ -165,7 +165,15 @@ function timeToSpread({ firstCopies }: Broadcast): string {
 	return formatElapsed(Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0)) / 1_000);
 }
 
-function describeCost({ transmissions }: Broadcast): ComponentChild {
+/** Says how many messages a broadcast took. If nodes repeated it, their reports may be incomplete. */
+function countMessages({ transmissions, find: { repeats } }: Broadcast): string {
+	if (repeats === undefined) return plural(transmissions.length, "message");
+	return `at least ${plural(transmissions.length + repeats, "message")}`;
+}
+
+function describeCost(broadcast: Broadcast): ComponentChild {
+	const { transmissions, find } = broadcast;
+	if (find.repeats !== undefined) return `That took ${countMessages(broadcast)}.`;
 	if (transmissions.every(({ outcome }) => outcome === "first copy")) return "Each message reached a new node.";
 	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
 	return [
@@ -330,7 +338,11 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const isOvertaken = network.states.some(({ biggest_prime }) => biggest_prime > find.exponent);
 	if (isOvertaken && !isLate && unconfirmed.length === 0) detail += " A larger one has followed.";
 	const finders = creditedFinders(network.states, find.exponent);
-	if (finders.length > 1) detail = `The nodes credit different finders: ${network.namesOf(finders, 4)}.`;
+	if (finders.length > 1) {
+		const names = network.namesOf(finders, 4);
+		const isTie = !hasFalseCredit(network.nodes, find.exponent);
+		detail = isTie ? `${names} each found it.` : `The nodes credit different finders: ${names}.`;
+	}
 	return {
 		headline,
 		emphasis: isFromEarlierRun(broadcast, nodes) ? "That was in an earlier run." : describeSpread(broadcast),
@@ -353,7 +365,7 @@ function describeSpread(broadcast: Broadcast): string {
 	const { nodes, watchedIds } = network;
 	if (isFullyObserved(broadcast)) {
 		if (firstCopies.size < 2) return "";
-		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`;
+		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${countMessages(broadcast)}.`;
 	}
 	const sent = transmissions.filter(({ from }) => watchedIds.has(from)).length;
 	const received = transmissions.filter(({ isObserved }) => isObserved).length;

@@ -49,6 +49,8 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const { send, error, setError } = useCommands();
 	const { cluster, links, isClass } = network;
 	const isUnfinished = cluster?.assignment != null && cluster.assignment.report?.finished !== true;
+	/** In the assignment, what the student's function does to the network. */
+	const effect = cluster?.assignment?.network;
 
 	const find = useShownFind();
 	const select = (key: string): void => {
@@ -90,8 +92,13 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const { headline, ...explanation } = captionOf({ ...props, context: game.context });
 	return (
 		<section class={`gossip ${broadcast?.isRumour === false ? "prime" : "rumour"}`} aria-labelledby="headline">
-			{cluster?.assignment != null && (
-				<p class="intro">These nodes run your function. They keep only the peers that it marks as alive.</p>
+			{effect !== undefined && (
+				<div class="effect">
+					<h1 class={classes(effect.symptom !== null && "bad")} aria-live="polite">
+						{effect.title}
+					</h1>
+					<p>{effect.caption}</p>
+				</div>
 			)}
 			{!isClass && cluster?.assignment == null && (
 				<p class="intro">
@@ -100,7 +107,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 				</p>
 			)}
 			<div class="summary-bar">
-				<h1 id="headline">{headline}</h1>
+				{effect === undefined ? <h1 id="headline">{headline}</h1> : <h2 id="headline">{headline}</h2>}
 				<p class={classes("caption", hasEnded && fallback !== null && "fallback")}>
 					<Explanation {...explanation} />
 				</p>

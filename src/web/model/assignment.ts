@@ -1,6 +1,6 @@
 // Prepares the check of a student's file (`gimps-node cluster --respond FILE`) for display on the dashboard: the rules
 // that pass, the advice, and the nodes' errors.
-import { reportsError } from "../../teaching/exercise/errors.ts";
+import { isTimeoutReason, reportsError, SLOW_TEST_NOTE } from "../../teaching/exercise/errors.ts";
 import { network, type ShownAssignment } from "./network.ts";
 
 /**
@@ -10,13 +10,19 @@ import { network, type ShownAssignment } from "./network.ts";
 export function shownAssignment(): ShownAssignment | undefined {
 	const assignment = network.cluster?.assignment;
 	if (assignment == null) return undefined;
-	const { file, report, errors } = assignment;
-	if (report === null) return { file, report, errors: [] };
+
+	const { report } = assignment;
+	if (report === null) return { ...assignment, errors: [] };
+
 	const required = report.rules.filter((rule) => !rule.is_bonus);
 	const passed = required.filter(({ status }) => status === "holds");
 	const verdict =
 		report.verdict === "not graded" ? report.verdict : `${passed.length} of ${required.length} rules pass`;
+	const errors = assignment.errors.filter(({ reason }) => !report.finished || !isTimeoutReason(reason));
+	const notes = errors.length < assignment.errors.length ? [{ label: "Note", text: SLOW_TEST_NOTE }] : [];
 	const shown = [report.heading, ...report.details.map(({ text }) => text)];
 	const unreported = errors.filter((error) => !shown.some((text) => reportsError(text, error)));
-	return { file, report: { ...report, verdict, is_error: report.is_error && !report.finished }, errors: unreported };
+
+	const advice = { details: [...notes, ...report.details], is_error: report.is_error && !report.finished };
+	return { ...assignment, report: { ...report, verdict, ...advice }, errors: unreported };
 }

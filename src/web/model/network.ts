@@ -73,6 +73,7 @@ const CLUSTER = s.object({
 			hints: s.list(s.text()),
 		}),
 		errors: s.list(s.object({ at: s.text(), reason: s.text(), is_at_load: s.boolean(), nodes: s.list(s.number()) })),
+		network: s.object({ symptom: s.textOrNull(), title: s.text(), caption: s.text() }),
 	}),
 } satisfies Partial<Record<keyof ClusterState, unknown>>);
 

@@ -7,7 +7,7 @@ import type { NodeState } from "../../../src/status/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { viewOfAssignment } from "../../../src/cli/running/cluster-assignment.ts";
 import { REQUIRED_RULES } from "../../../src/teaching/exercise/rules.ts";
-import { parseReport } from "../../../src/teaching/grading/report.ts";
+import { parseReport, type Report } from "../../../src/teaching/grading/report.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 import type { Find } from "../../../src/status/merge-finds.ts";
@@ -79,6 +79,12 @@ const view: ClusterView = {
 
 const draw = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): string[] =>
 	clusterPicture({ ...view, ...changes }, { columns, rows, paint: PLAIN, now: NOON }).map((line) => line.trimEnd());
+
+function assignmentView(report: Report, { errors = [], hintCount = 0, paint = PLAIN } = {}) {
+	const headline = { symptom: "no-spread", title: "Primes don't spread.", caption: "They reach 1 of 3." } as const;
+	const hints = { count: hintCount, howToAsk: "press h" };
+	return viewOfAssignment({ file: "respond.py", report, errors, headline }, hints, paint, 80);
+}
 
 describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
@@ -197,28 +203,37 @@ describe("a cluster on a terminal", () => {
 	it("shows an assignment's task, its advice in whole words, and each node", () => {
 		const call = "Cole gets a PING from Robinson. [msg_id 7, msg_forwarder 5002 (Robinson), ttl 0]";
 		const findings = { title: "Next rule", statuses: { alive: "holds" }, details: [{ label: "Call", text: call }] };
-		const file = { file: "respond.py", report: parseReport("respond.py", findings), errors: [] };
-		const assignment = viewOfAssignment(file, PLAIN, { columns: 80, rows: 24 });
+		const assignment = assignmentView(parseReport("respond.py", { ...findings, hints: ["Think."] }));
 		const alone = { ...state({ largest: 7 }), biggest_prime_sender: 5001 };
 		const members = [member(0, { state: alone }), member(1, { state: { ...alone, peers: { 5001: 0 } } })];
-		expect(draw({ assignment, members }, 80).slice(1)).toEqual([
+		expect(draw({ assignment, members }, 80, 50).slice(1)).toEqual([
 			"Open respond.py in your editor. It is checked again whenever you save it.",
+			"",
+			"Primes don't spread. They reach 1 of 3.",
+			"5001 Cole      no peers  largest prime 2^7 - 1, found locally",
+			"5002 Robinson  1 peer    largest prime 2^7 - 1, from 5001 Cole",
 			"",
 			"respond.py: 1 of 8 rules pass  ✓ ○ ○ ○ ○ ○ ○ ○",
 			"Next rule",
 			"  Call       Cole gets a PING from Robinson. [msg_id 7, msg_forwarder 5002",
 			"             (Robinson), ttl 0]",
-			"",
-			"These nodes run your function. They keep only the peers that it marks as alive.",
-			"5001 Cole      no peers  largest prime 2^7 - 1, found locally",
-			"5002 Robinson  1 peer    largest prime 2^7 - 1, from 5001 Cole",
+			"  Help       For a hint, press h.",
 		]);
+	});
+
+	it("makes room for the hints on a small terminal, and does not count the nodes' tests", () => {
+		const hints = ["idea", "names", "code"].map((text) => `${"word ".repeat(60)}${text}`);
+		const assignment = assignmentView(parseReport("respond.py", { hints }), { hintCount: 3 });
+		const lines = draw({ assignment }, 80, 20);
+		expect(lines.at(-1)).toMatch(/code$/);
+		expect(lines.join("\n")).toContain("Primes don't spread.");
+		expect(draw({ assignment }, 200)[0]).not.toContain("per second");
 	});
 
 	it("leads with success when only the bonus is open", () => {
 		const statuses = { ...Object.fromEntries(REQUIRED_RULES.map(({ id }) => [id, "holds"])), "not-back": "fails" };
 		const report = parseReport("respond.py", { statuses, details: [{ label: "It should", text: "skip Cole." }] });
-		const { lines } = viewOfAssignment({ file: "respond.py", report, errors: [] }, PLAIN, { columns: 80, rows: 40 });
+		const { lines } = assignmentView(report);
 		expect(lines).toContain("Done: 8 of 8. Hand in respond.py.");
 		expect(lines.join("\n")).not.toMatch(/FAIL|It should/);
 	});
@@ -226,8 +241,16 @@ describe("a cluster on a terminal", () => {
 	it("shows each error once", () => {
 		const report = parseReport("respond.py", { isError: true, title: "NameError: x", line: 7 });
 		const errors = [7, 70].map((line) => ({ at: `respond.py:${line}`, reason: "oops", nodes: [1], is_at_load: false }));
-		const { lines } = viewOfAssignment({ file: "respond.py", report, errors }, PLAIN, { columns: 80, rows: 24 });
+		const { lines } = assignmentView(report, { errors });
 		expect(lines.slice(1)).toEqual(["respond.py:7: NameError: x", "respond.py:70: oops (in node 1)"]);
+	});
+
+	it("does not show in red that a finished solution is too slow to test a large prime", () => {
+		const statuses = Object.fromEntries(REQUIRED_RULES.map(({ id }) => [id, "holds"]));
+		const errors = [{ at: "respond.py:9", reason: "timed out: the code does not end", nodes: [1], is_at_load: false }];
+		const text = assignmentView(parseReport("respond.py", { statuses }), { errors, paint: COLOURED }).lines.join(" ");
+		expect(text).toContain("ran out of time");
+		expect(text).not.toContain("\u001b[31m");
 	});
 
 	it.each([12, 40])("does not cut off a prime's row with %i nodes", (length) => {
@@ -284,7 +307,7 @@ it.each([
 	const statuses = Object.fromEntries(REQUIRED_RULES.slice(0, count).map(({ id }) => [id, "holds"]));
 	const frame = { columns: 100, rows: 50, paint: COLOURED, now: NOON };
 	const report = parseReport("respond.py", { statuses });
-	const assignment = viewOfAssignment({ file: "respond.py", report, errors: [] }, COLOURED, frame);
+	const assignment = assignmentView(report, { paint: COLOURED });
 	const line = clusterPicture({ ...view, log, assignment }, frame).find((each) => each.includes("overruled"));
 	expect(line!.includes("\u001b[31m")).toBe(isRed);
 });

@@ -1,7 +1,7 @@
 // The teacher's table of results, as spreadsheets read it.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { newRecord } from "../../../src/teaching/classroom/student-record.ts";
+import { betterOf, newRecord } from "../../../src/teaching/classroom/student-record.ts";
 import { formatResults } from "../../../src/teaching/classroom/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
@@ -17,11 +17,18 @@ test("a table with accents begins with a byte-order mark, and counts the rules o
 		newRecord("ben"),
 	];
 	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
-		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score",
-		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3;3 of 3;640',
-		"ben;0;0;;;;;level 0;",
+		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score;finished;required rules;bonus rules",
+		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3;3 of 3;640;no;3 of 8;0',
+		"ben;0;0;;;;;level 0;;;;",
 		"",
 	]);
+});
+
+test("a finished student differs from one with as many rules, of which one is the bonus", () => {
+	const without = (missing: number) => Array.from({ length: 9 }, (_, index) => index !== missing);
+	const [unfinished, finished] = [without(3), without(8)];
+	const records = [unfinished, betterOf(unfinished, finished)].map((best) => ({ ...newRecord(""), rules: best, best }));
+	expect(formatResults({ records, finds: [] }, ",")).toMatch(/,no,7 of 8,1\r\n.*,yes,8 of 8,0\r\n$/);
 });
 
 test("no text of a student starts a formula, whichever separator the spreadsheet expects", async () => {

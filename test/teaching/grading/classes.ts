@@ -1,7 +1,8 @@
 // Generates a class from a seed, laid out as a learning platform or a lecturer delivers it.
 import { readFileSync } from "node:fs";
 import { SeededRandom } from "../../../src/simulation/random.ts";
-import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 
 export type Texts = Record<string, string>;
 

@@ -1,7 +1,8 @@
 // Which code earns points, with and without a template, and what a doubtful row says.
 import { afterAll, describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../src/simulation/random.ts";
-import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 import { describeUpload, feedbackFiles } from "../../../src/teaching/grading/feedback-files.ts";
 import { type Grade, gradeClass } from "../../../src/teaching/grading/grade-class.ts";
 import { Grader } from "../../../src/teaching/grading/grader.ts";

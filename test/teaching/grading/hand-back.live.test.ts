@@ -2,7 +2,7 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 import { asDownload, readDownload, readSubmissionFile } from "../../../src/teaching/grading/disk-submissions.ts";
 import { readClass } from "../../../src/teaching/grading/download.ts";
 import { uploadPathOf } from "../../../src/teaching/grading/identity.ts";

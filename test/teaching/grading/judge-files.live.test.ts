@@ -4,7 +4,8 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSyn
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { QUICK_PYTHON } from "../quick-python.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
@@ -101,7 +102,7 @@ test("links and names that are not UTF-8 neither hide a student nor give credit"
 
 test("one file gets the rules and the advice, and the exit code says whether it is finished", async () => {
 	const folder = writeFolder(bed.folder(), {
-		"starter.ts": starterOf("starter.ts"),
+		"starter.ts": starterOf("starter.ts", "guided"),
 		"twice.js": "const a = 1;\nconst a = 2;",
 		"done.js": `console.log("noise");\n${solutionOf("js")}`,
 	});
@@ -114,6 +115,34 @@ test("one file gets the rules and the advice, and the exit code says whether it 
 		code: 0,
 		stdout: expect.stringMatching(/^file,finished,.*\r\n.*done\.js,yes,8,1,.*\r\n$/),
 	});
+});
+
+test("hints come in steps, and the report says how to get the next", async () => {
+	const file = join(writeFolder(bed.folder(), { "respond.js": starterOf("respond.js") }), "respond.js");
+	const { stdout } = await judge(file);
+	expect(stdout).toMatch(/Hint 1 +Every message[^]*There are more hints: add --hints 2/);
+	expect(stdout).not.toContain('"hear"');
+	expect((await judge("--hints", "3", file)).stdout).toMatch(/Hint 2 +You need[^]*Hint 3 +One way is to[^\n]*\n$/);
+});
+
+test("a student has one row if the shell lists the class's folders or files", async () => {
+	const [done, draft] = [solutionOf("js"), "export function respond() { return []; }"];
+	const own = { "bob/respond.js": done, "bob/old/respond.js": draft, "cy/respond.js": draft, "cy/respond_v2.js": done };
+	const section = { "section 2/di.js": done, "section 2/ed.js": draft };
+	const canvas = {
+		"leeann_41_901_respond.js": draft,
+		"leeann_41_902_respond-1.js": done,
+		"raybob_42_903_respond.js": draft,
+	};
+	for (const [files, rules] of [
+		[{ ...own, ...section }, [8, 8, 8, 0]],
+		[canvas, [8, 0]],
+	] as const) {
+		const signed = Object.entries(files).map(([name, code]) => [name, `// ${name}\n${code}`]);
+		const folder = writeFolder(bed.folder(), Object.fromEntries(signed));
+		const { stdout } = await judge("--csv", ...readdirSync(folder).map((name) => join(folder, name)));
+		expect(gradesIn(stdout).map(([held]) => held)).toEqual(rules);
+	}
 });
 
 test("a zip is graded in the layout that is given", async () => {

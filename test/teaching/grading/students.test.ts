@@ -1,6 +1,7 @@
 // Who is found in a folder, and which files count as their work.
 import { expect, test } from "vitest";
-import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 import { MAX_SOLUTIONS } from "../../../src/teaching/grading/limits.ts";
 import { readChosenFiles } from "../../../src/web/course/grading/chosen-files.ts";
 import { seedsOf } from "../../simulation/seeds.ts";

@@ -58,7 +58,7 @@ test(
 		const ports = [first, first + 1, first + 2, first + 3];
 		const file = join(bed.folder(), "respond.ts");
 		// The nodes don't search, so that the test decides which primes there are.
-		const options = `--base-port ${first} --http 0 --workers 0 --ping-every 0.5 --stale-after 600`;
+		const options = `--base-port ${first} --http 0 --workers 0 --ping-every 0.5 --stale-after 600 --starter guided`;
 		const cluster = await bed
 			.run(["cluster", "--respond", file, ...options.split(" ")], { cwd: bed.folder() })
 			.printed("dashboard: ");
@@ -86,7 +86,7 @@ test(
 			peer.send("PRIME", { msg_id: 120_000 + data, ttl: 2, data });
 		};
 
-		await page.getByText("These nodes run your function").waitFor();
+		await page.getByRole("heading", { name: "The nodes run your function." }).waitFor();
 		expect(await page.getByRole("link", { name: /Exercise|Search/ }).count()).toBe(0);
 		for (const part of [
 			page.getByText(/^Remove the/),
@@ -136,6 +136,7 @@ test(
 		await expect.poll(() => getJson<Find[]>(page, "nodes/finds")).toMatchObject([{ exponent: 61, finder: 9 }]);
 		await page.getByRole("link", { name: "Gossip" }).click();
 		await page.getByRole("heading", { name: /power of 61,/ }).waitFor();
+		await page.getByRole("heading", { name: "The nodes credit different finders.", level: 1 }).waitFor();
 		expect(await page.getByRole("button", { name: "Older" }).isDisabled()).toBe(true);
 
 		await page.getByRole("link", { name: "Nodes and logs" }).click();

@@ -2,17 +2,26 @@
 
 import builtins
 import contextlib
+import importlib
 import io
 import json
 import os
 import pathlib
 import sys
+import types
 import weakref
+from collections.abc import Sequence
 from importlib.machinery import NamespaceLoader, SourceFileLoader
+from typing import Any
 from zipimport import zipimporter
 
 # Without "", which stands for the current folder.
 STANDARD_PATH = [path for path in sys.path if path]
+# The package under which a user's module is imported if the standard library has one of the same name.
+OWN_PACKAGE = "own_modules"
+# Python has loaded these before it reads a user's file, so no file can replace them.
+ALWAYS_LOADED = {*sys.builtin_module_names, "abc", "codecs", "encodings", "io", "os", "site", "stat"}
+REPLACEABLE = sys.stdlib_module_names - ALWAYS_LOADED
 
 # The Folder of python-respond.ts whose code is running. A page has none.
 folder = None
@@ -22,7 +31,7 @@ open_files = weakref.WeakSet()
 def use_folder(new):
     global folder
     folder = new
-    # The folder comes last, so that an unrelated random.py in it does no harm.
+    # The folder comes last, so that the standard library never imports a user's file by mistake.
     if new is None:
         sys.path[:] = STANDARD_PATH
     elif new.path not in sys.path:
@@ -49,6 +58,7 @@ def forget_modules():
     """The next import of a user's module reads its file again, and creates new variables."""
     if folder is None:
         return
+    sys.modules.pop(OWN_PACKAGE, None)
     for name, module in list(sys.modules.items()):
         if is_users(getattr(module, "__dict__", {})):
             del sys.modules[name]
@@ -57,6 +67,42 @@ def forget_modules():
     for path, finder in list(sys.path_importer_cache.items()):
         if not isinstance(finder, zipimporter):
             del sys.path_importer_cache[path]
+
+
+def import_module(
+    name: str,
+    globals: dict[str, Any] | None = None,
+    locals: dict[str, Any] | None = None,
+    fromlist: Sequence[str] = (),
+    level: int = 0,
+    real_import: Any = __import__,
+) -> Any:
+    """Replaces __import__. As in Python, the user's code gets its own queue.py in place of the standard library's.
+    Unlike there, the library and this package keep the standard one, on which they depend."""
+    package = name.partition(".")[0]
+    if level > 0 or folder is None or package not in REPLACEABLE or not is_shadowed(package, globals or {}, folder.path):
+        return real_import(name, globals, locals, fromlist, level)
+
+    own_modules = sys.modules.setdefault(OWN_PACKAGE, types.ModuleType(OWN_PACKAGE))
+    own_modules.__path__ = [folder.path]
+    own = importlib.import_module(f"{OWN_PACKAGE}.{package}")
+    # The file may be unrelated, such as an old random.py, so the standard module supplies the names that it lacks.
+    vars(own).setdefault("__getattr__", lambda attribute: getattr(real_import(package), attribute))
+    if name != package and "__path__" not in vars(own):
+        return real_import(name, globals, locals, fromlist, level)
+
+    innermost = real_import(f"{OWN_PACKAGE}.{name}", globals, locals, fromlist, level)
+    return innermost if fromlist else own
+
+
+def is_shadowed(package: str, importer: dict[str, Any], path: str) -> bool:
+    """Whether the importer is the user's code, and the folder has another file or package with this name."""
+    importer_name = importer.get("__name__")
+    if importer_name == f"{OWN_PACKAGE}.{package}" or not (importer_name == "node" or is_users(importer)):
+        return False
+
+    paths = [os.path.join(path, f"{package}.py"), os.path.join(path, package, "__init__.py")]
+    return any(os.path.isfile(each) and each != importer.get("__file__") for each in paths)
 
 
 def compile_module(loader, name):
@@ -90,4 +136,5 @@ def flush():
 
 def install():
     builtins.open = io.open = open_file
+    builtins.__import__ = import_module
     SourceFileLoader.get_code = compile_module

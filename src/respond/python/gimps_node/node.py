@@ -68,6 +68,7 @@ class Node:
             self.call(name, state["now"])
             runtime.call.notices += notices.on_state(self.state, before, is_routine=True)
             return {"evicted": [peer for peer in peers_before if peer not in self.state["peers"]]}
+        state_before = dict(self.state)
         is_remembered = self.respond(state, message)
         # With a coarse clock, the sender's new timestamp may equal the old one.
         senders = (message["msg_forwarder"], message["msg_originator"])
@@ -82,6 +83,7 @@ class Node:
         wrong_values = values.wrong_values(self.globals, peers_before, heard, state["now"], message)
         runtime.call.notices += notices.on_state(self.state, before, is_routine=False)
         runtime.call.notices += notices.on_wrong_values(wrong_values, "evict_stale_peers" in self.globals)
+        wrong_values += values.own_keys(self.state, state_before, message)
         return {"heard": heard, "isRemembered": is_remembered, "largest": largest if is_changed else None, "wrongValues": wrong_values}
 
     def call(self, name, now, *args):

@@ -2,8 +2,10 @@
 timestamps and gives a copy the right msg_id. The checker reports them; a real node ignores them."""
 
 import functools
+import json
+from typing import Any
 
-from . import runtime
+from . import fields, runtime
 
 # A timestamp may be rounded to whole seconds.
 TOLERANCE_SECONDS = 1
@@ -40,6 +42,19 @@ def wrong_values(variables, peers_before, heard, now, message):
         if copy.get("msg_type") == "PRIME" and msg_id not in (None, message["msg_id"]):
             found.append({"kind": "msg_id", "value": shown(msg_id)})
     return found
+
+
+def own_keys(state: dict[Any, Any], before: dict[Any, Any], message: dict[str, Any]) -> list[dict[str, str]]:
+    """Returns a WrongValue for each key that the node does not read, and that the call has set to a PRIME's data or finder."""
+    if message["msg_type"] != "PRIME":
+        return []
+
+    wanted = (message["data"], message["msg_originator"])
+    return [
+        {"kind": "key", "value": json.dumps(key[:MAX_SHOWN_CHARACTERS])}
+        for key, value in state.items()
+        if type(key) is str and key not in fields.PROVIDED and type(value) is int and value in wanted and before.get(key) is not value
+    ]
 
 
 def shown(value):

@@ -1,10 +1,21 @@
 // The headline of the exercise: what the student's code did to the network.
 import { sum } from "../../../common/sum.ts";
-import { formatInt, plural } from "../../common/format.ts";
+import { plural } from "../../common/format.ts";
+import { TIMING } from "../../../protocol/base/routines.ts";
 import { CHURN } from "../../../teaching/exercise/base-network.ts";
 import { CHALLENGE } from "../../../teaching/exercise/challenge.ts";
 import type { Outcome, Result } from "../../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
+import {
+	describeCost,
+	DOES_NOT_RUN,
+	floodHeadline,
+	forgettingHeadline,
+	type Headline,
+	noSpreadHeadline,
+	SOME_RULES_FAIL,
+	workingHeadline,
+} from "../../../teaching/exercise/headlines.ts";
 import { firstFailing, isFinished } from "../../../teaching/exercise/rules.ts";
 import {
 	connectedCount,
@@ -17,8 +28,6 @@ import {
 	viewOfNode,
 } from "../../../teaching/exercise/trace.ts";
 import { nameOf, namesOf } from "../../../teaching/exercise/words.ts";
-
-type Headline = readonly [title: string, caption: string];
 
 /** The time that a prime needs to spread. The headline ignores primes found closer than this to the end of the run. */
 const MIN_SPREAD_MS = 4_000;
@@ -37,7 +46,7 @@ export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 	}
 	if (outcome?.type === "result") return describeNetwork(outcome);
 	if (outcome?.type === "load-error" || outcome?.type === "hang") {
-		return ["Your code does not run.", "The simulation does not reflect this version."];
+		return [DOES_NOT_RUN, "The simulation does not reflect this version."];
 	}
 	return ["Twelve nodes, one function", ""];
 }
@@ -46,36 +55,25 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	const primes = spreadOfPrimes(trace).filter(({ at }) => at < trace.durationMs - MIN_SPREAD_MS);
 	if (failed !== null) return ["Your function fails.", "The message goes unanswered, and the node keeps running."];
 	if (trace.floodedAt !== null) {
-		const traffic = `${formatInt(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
-		return [
-			"Duplicates flood the network.",
-			`${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them delivered a new prime.`,
-		];
+		return floodHeadline(trace.messages.length, trace.floodedAt / 1_000, sum(primes.map(({ reached }) => reached)));
 	}
 	if (connectedCount(trace) < NODE_COUNT / 2) {
-		const cause = trace.contacts.length > 0 ? "" : ", and your function never marks one as alive";
-		return ["The nodes forget each other.", `A node evicts a peer after 10 seconds of silence${cause}.`];
+		return forgettingHeadline(TIMING.staleAfterMs / 1_000, trace.contacts.length > 0);
 	}
-	const harm = trace.outages.length > 0 ? describeHarm(trace) : null;
-	if (harm !== null) return harm;
-	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
-	const cost = `It takes ${formatInt(messages)} messages to deliver a prime to ${reached} other nodes.`;
+
+	const spread = typicalSpread(primes) ?? { reached: 0, messages: 0 };
 	if (trace.outages.length > 0) {
 		const keepsHardRules = isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
-		const title = keepsHardRules ? "Your network survives churn." : "The nodes gossip, but some rules fail.";
-		return [title, `${DEAD} left and were evicted, and ${NEWCOMER} joined. ${cost}`];
+		const title = keepsHardRules ? "Your network survives churn." : SOME_RULES_FAIL;
+		const churn = `${DEAD} left and were evicted, and ${NEWCOMER} joined.`;
+		return describeHarm(trace) ?? [title, `${churn} ${describeCost(spread)}`];
 	}
-	if (isFinished(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
-	const others = NODE_COUNT - 1;
+
 	// Report that primes don't spread only if they miss at least two nodes. Even with correct code, the ttl may run out
 	// before the most distant node.
-	if (reached < others - 1) {
-		return [
-			"Nodes stay in touch, but primes don't spread.",
-			`A new prime reaches ${reached} of ${others} other nodes.`,
-		];
-	}
-	return ["The nodes gossip, but some rules fail.", cost];
+	const others = NODE_COUNT - 1;
+	if (!isFinished(statuses) && spread.reached < others - 1) return noSpreadHeadline(spread.reached, others);
+	return workingHeadline(NODE_COUNT, isFinished(statuses), spread);
 }
 
 /** Returns a headline if the student's code kept dead peers or ignored the node that joined late; otherwise null. */

@@ -46,6 +46,18 @@ const MISTAKES = {
 		['actions.push({ do: "hear", peer: message.msg_originator });', ""],
 		["update_last_heard_from(msg_originator)", "pass"],
 	),
+	"itself as the finder": one(
+		["peer: message.msg_originator", "peer: state.id"],
+		["heard_from(msg_originator)", "heard_from(MY_PORT)"],
+	),
+	"itself as the sender": one(
+		["peer: message.msg_forwarder", "peer: state.id"],
+		["heard_from(msg_forwarder)", "heard_from(MY_PORT)"],
+	),
+	"no id as the credit": one(
+		["sender: message.msg_originator", "finder: message.msg_originator"],
+		['sender"] = msg_originator', 'sender"] = None'],
+	),
 	"error in accept": one(["...find", "...fnd"], ['"] = data', '"] = dta']),
 	"only larger": one(
 		["(message.ttl > 0)", "(message.ttl > 0 && message.data > state.biggest_prime)"],
@@ -73,6 +85,9 @@ const EXPECTED: readonly (readonly [readonly (keyof typeof MISTAKES)[], string, 
 	[["no sender"], "alive"],
 	[["only lower ids"], "pong accept learn forward"],
 	[["wrong sender"], "alive"],
+	[["itself as the finder"], "learn"],
+	[["itself as the sender"], "alive"],
+	[["no id as the credit"], "accept"],
 	[["no PONG"], "pong"],
 	[["error in accept"], "accept"],
 	[["only larger"], "forward"],
@@ -99,7 +114,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 			.find(({ id }) => id === "hard")!
 			.code.replace("    if msg_type == PING:", '    before = STATE["biggest_prime"]\n$&');
 		const code = change(solution, ...names.flatMap((name) => MISTAKES[name][language]));
-		return checkRules(new Program(await load(code, language), NO_OBSERVER), language).statuses;
+		return checkRules(new Program(await load(code, language), NO_OBSERVER), { code, language }).statuses;
 	}
 
 	test.each(EXPECTED)("%j costs %s", async (names, fails, waits = "") => {
@@ -108,7 +123,8 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect({ fails: rulesThat("fails"), waits: rulesThat("waits") }).toEqual({ fails, waits });
 	});
 
-	test("the bonus rule does not lower the level of an unfinished solution", async () => {
+	test("bonus rules do not lower the level", async () => {
+		expect(gradeOf(await statusesWith(["sent back", "late eviction"])).level).toBe(7);
 		const statuses = await statusesWith(["no finder", "sent back"]);
 		expect([statuses["not-back"], gradeOf(statuses).level]).toEqual(["fails", 4]);
 	});

@@ -4,6 +4,7 @@
 // usual mistakes, in both languages.
 import { describe, expect, test } from "vitest";
 import { examplesOf, solutionOf, startOf, withRoutines } from "../../../../src/teaching/exercise/functions.ts";
+import { starterOf } from "../../../../src/teaching/exercise/starters.ts";
 import { headlineOf } from "../../../../src/web/course/exercise/headline.ts";
 import { BLANK } from "../../../../src/teaching/exercise/blanks.ts";
 import type { Language } from "../../../../src/teaching/exercise/languages.ts";
@@ -107,15 +108,28 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"credit for the forwarder",
-		/accepted 31 as found by 5002 Robinson[^]*accept 31 as found by 5005 Gillies[^]*finder is msg_originator/,
+		/accepted 13 as found by 5002 Robinson[^]*accept 13 as found by 5005 Gillies[^]*finder is msg_originator/,
 		{
 			js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]],
 			py: [['"] = msg_originator', '"] = msg_forwarder']],
 		},
 	],
 	[
+		"a misspelt key of STATE",
+		/It set STATE\["biggest_prime_finder"\], but the node reads[^]*credits whoever is in biggest_prime_sender/,
+		{ py: [['"biggest_prime_sender"', '"biggest_prime_finder"']] },
+	],
+	[
+		"the node itself marked alive",
+		/^Next rule: The finder[^{]*Note: 5001 not marked as alive: it is neither the sender/,
+		{
+			js: [["peer: message.msg_originator", "peer: state.id"]],
+			py: [["heard_from(msg_originator)", "heard_from(MY_PORT)"]],
+		},
+	],
+	[
 		"a smaller prime accepted",
-		/keep 61[^]*only if/,
+		/keep 17[^]*only if/,
 		{ js: [["message.data > state.biggest_prime", "true"]], py: [['data > STATE["biggest_prime"]', "True"]] },
 	],
 	[
@@ -185,6 +199,19 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(headlineOf(outcome, "exercise")[0]).toBe("The nodes forget each other.");
 	});
 
+	test("the empty starter has no code, and gets hints in three steps", { tags: "quick" }, async () => {
+		const code = starterOf(`respond.${language}`);
+		expect(code).not.toMatch(/ttl - 1|ttl > 0|\(msg_forwarder|peer: message|\.add\(/);
+
+		const { feedback } = await tryRules(code, language);
+		expect(feedback.advice).toBeUndefined();
+		expect(feedback.hints).toEqual([
+			expect.stringMatching(/^Every message/),
+			expect.stringMatching(/^You need [^({]*$/),
+			expect.stringMatching(/^One way is to .*[({]/),
+		]);
+	});
+
 	test("taps alone lead to the last rule, and no tick is lost on the way", async () => {
 		let code = startOf("exercise", language);
 		let earned: readonly boolean[] = [];
@@ -223,7 +250,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		const { outcome, text } = await tryCode(withRoutines(solutionOf(language), language), language);
 		const { grade, trace } = outcome as Result;
 		expect(text).toMatch(/^Hard mode: Each peer gets a PING/);
-		expect(grade).toMatchObject({ level: 2, rules: [...Array.from({ length: 9 }, () => true), false, false, false] });
+		expect(grade).toMatchObject({ level: 7, rules: [...Array.from({ length: 9 }, () => true), false, false, false] });
 		expect(trace.messages.filter(({ message }) => message.msg_type === "PING")).toEqual([]);
 		expect(headlineOf(outcome, "exercise").join(" ")).toMatch(/dead peers.*joined, but no node/);
 	});
@@ -284,7 +311,7 @@ test.each([
 
 test("correct solutions in many styles of Python follow all rules", async () => {
 	for (const [style, code] of Object.entries(STYLES)) {
-		const { evidence } = checkRules(new Program(await load(code, "py"), NO_OBSERVER), "py");
+		const { evidence } = checkRules(new Program(await load(code, "py"), NO_OBSERVER), { code, language: "py" });
 		expect({ style, evidence }).toEqual({ style, evidence: null });
 	}
 });

@@ -24,7 +24,7 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 		for (const code of mutantsOf(solution)) {
 			const program = await loadProgram(code).catch(() => null);
 			if (program === null) continue;
-			const verdict = checkRules(program, language);
+			const verdict = checkRules(program, { code, language });
 			const { evidence } = verdict;
 			const effects = await runPlainly({ code, language });
 			expect.soft(evidence === null, code).toBe(isDeepStrictEqual(effects, correct));
@@ -33,9 +33,7 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 			const broken = brokenRules(effects, correct);
 			const sent = effects.flatMap((effect) => effect?.sent ?? []);
 			const forwards = sent.some(({ msg_type, ttl }) => msg_type === "PRIME" && ttl >= 0);
-			// A node refuses the whole call for an invalid "hear" or "believe", which the plain run does not imitate.
-			const isRefused = /^{"do":"(hear|believe)"/.test(program.firstFailed?.error?.reason ?? "");
-			for (const { id } of isRefused ? [] : RULES) {
+			for (const { id } of RULES) {
 				const status = verdict.statuses[id];
 				if (status === "fails") expect.soft(broken, code).toContain(id);
 				// A rule may go unchecked only if the code never does what the rule is about.

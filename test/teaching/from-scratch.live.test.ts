@@ -1,0 +1,83 @@
+// Solutions in many styles (judge/solutions/from-scratch/README.md). No correct one loses a mark or makes a node show
+// anything in red, and a mistake costs only the rules that it breaks.
+import { readdirSync } from "node:fs";
+import { extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterAll, expect, test } from "vitest";
+import { guarded, readRespond } from "../../src/respond/respond-file.ts";
+import { violationsOf } from "../../src/teaching/exercise/expectations.ts";
+import { REQUIRED_RULES } from "../../src/teaching/exercise/rules.ts";
+import { readSubmissionFile } from "../../src/teaching/grading/disk-submissions.ts";
+import { Grader } from "../../src/teaching/grading/grader.ts";
+import type { Message } from "../../src/protocol/respond.ts";
+import { ModelNode } from "../../src/teaching/exercise/model-node.ts";
+
+const grader = new Grader();
+afterAll(() => grader.close());
+
+/** Each solution's name and main file. */
+function solutionsIn(kind: string): [string, string][] {
+	const folder = fileURLToPath(new URL(`judge/solutions/from-scratch/${kind}`, import.meta.url));
+	return readdirSync(folder).map((name) => {
+		const path = join(folder, name);
+		if (extname(name) !== "") return [name, path];
+		return [
+			name,
+			join(
+				path,
+				readdirSync(path).find((file) => file.startsWith("respond."))!,
+			),
+		];
+	});
+}
+
+async function grade(file: string) {
+	const report = await grader.grade(await readSubmissionFile(file));
+	return { ...report, lost: REQUIRED_RULES.flatMap(({ id }) => (report.statuses[id] === "holds" ? [] : id)) };
+}
+
+const [ID, ANN, BOB, FIRST_ID] = [6_005, 6_002, 6_008, 1_800_000_000_000];
+const message = (msg_type: string, originator: number, number: number, data: number | null, ttl = 0) =>
+	({ msg_type, msg_id: FIRST_ID + number, msg_forwarder: ANN, msg_originator: originator, ttl, data }) as Message;
+
+/** What a real node meets, and the checker's cases do not: large ids, a test broadcast, and ties in both orders. */
+const TRAFFIC = [
+	message("PING", ANN, 0, null),
+	message("PONG", ANN, 1, null),
+	message("PRIME", ANN, 2, 2, 2),
+	message("PRIME", 6_007, 0, 7, 2),
+	message("PRIME", 6_009, 0, 7, 1),
+	message("PRIME", 6_001, 0, 7, 0),
+	message("PRIME", 6_007, 0, 7, 1),
+	message("PRIME", 6_007, 1, 19, 1),
+	message("PRIME", 6_009, 1, 5, 1),
+];
+
+/** Runs the file as a node does, and returns what the dashboard would show in red. */
+async function alarmsOf(file: string): Promise<string[]> {
+	const alarms: string[] = [];
+	const respond = guarded(await readRespond(file), file, ({ reason }) => alarms.push(reason));
+	const node = new ModelNode(ID, [ANN, BOB], 100, Math.random);
+
+	for (const [index, input] of TRAFFIC.entries()) {
+		const { peers, largest } = node;
+		const actions = respond(node.state(100), input);
+		const earlier = TRAFFIC.slice(0, index).filter(
+			(other) => other.msg_id === input.msg_id && other.msg_originator === input.msg_originator,
+		);
+		const violations = violationsOf({ rule: "alive", input, earlier, id: ID, peers, silences: [], largest }, actions);
+		alarms.push(...violations.flatMap(({ rule, should }) => (rule === "not-back" ? [] : `it should ${should}`)));
+		node.perform(actions, input, 100);
+	}
+	return alarms;
+}
+
+test.each(solutionsIn("correct"))("%s scores 8 of 8, and shows nothing in red", async (_, file) => {
+	expect(await grade(file)).toMatchObject({ lost: [], isError: false });
+	expect(await alarmsOf(file)).toEqual([]);
+});
+
+test.each(solutionsIn("wrong"))("%s costs the rules in its name", async (name, file) => {
+	const { lost, title } = await grade(file);
+	expect(lost.join("+"), title).toBe(name.split("--")[0]);
+});

@@ -1,0 +1,86 @@
+// What `gimps-node cluster --respond FILE` says about the network, with four real nodes: each symptom gets its headline,
+// and correct code gets none.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import type { ClusterState, NetworkHeadline } from "../../src/http/contract.ts";
+import type { Find } from "../../src/status/merge-finds.ts";
+import type { NodeState } from "../../src/status/node-state.ts";
+import { solutionOf } from "../../src/teaching/exercise/functions.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { change } from "../web/course/exercise/try-code.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+const SOLUTION = solutionOf("js");
+const SYMPTOMS = /forget each other|flood|don't spread|different finders/;
+
+async function startCluster(code?: string) {
+	const file = join(bed.folder(), "respond.js");
+	if (code !== undefined) writeFileSync(file, code);
+	const first = await freePorts(4);
+	const options = `--base-port ${first} --http 0 --ping-every 1 --generate-every 3`.split(" ");
+	const cluster = await bed
+		.run(["cluster", "--respond", file, ...options], { cwd: bed.folder() })
+		.printed("dashboard: ");
+
+	const url = /dashboard: (\S+)/.exec(cluster.stderr)![1]!.replace("localhost", "127.0.0.1");
+	const get = async <Body>(path: string) => (await (await fetch(new URL(path, url))).json()) as Body;
+	const headline = async (): Promise<NetworkHeadline> => (await get<ClusterState>("/cluster")).assignment!.network;
+	return {
+		cluster,
+		first,
+		get,
+		headline,
+		post: (path: string) => fetch(new URL(path, url), { method: "POST" }),
+		save: (text: string) => writeFileSync(file, text),
+	};
+}
+
+test("each symptom gets its headline, which a correct solution withdraws", { timeout: 400_000 }, async () => {
+	const { cluster, get, headline, save } = await startCluster();
+	await expect.poll(headline).toMatchObject({ symptom: "forgetting", caption: expect.stringContaining("never marks") });
+
+	save(change(SOLUTION, ["message.ttl > 0", "false"]));
+	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringMatching(/ [0-2] of 3 /) });
+
+	// Only the first primes after a save are forwarded before they arrive directly, and those may be tied. The nodes
+	// stay in a line if they do not learn of finders.
+	const learning = 'actions.push({ do: "hear", peer: message.msg_originator });';
+	save(change(SOLUTION, ["sender: message.msg_originator", "sender: message.msg_forwarder"], [learning, ""]));
+	await expect.poll(headline).toMatchObject({ symptom: "finders" });
+
+	save(change(SOLUTION, ["ttl - 1", "ttl"], ["state.hasSeen(message)", "false"], ["to: others", "to: state.peers"]));
+	await expect
+		.poll(headline)
+		.toMatchObject({ symptom: "flood", caption: expect.stringMatching(/^\d+,\d{3} messages/) });
+	const mostRepeats = async () => Math.max(...(await get<Find[]>("/nodes/finds")).map(({ repeats = 0 }) => repeats));
+	await expect.poll(mostRepeats).toBeGreaterThan(50);
+
+	save(SOLUTION);
+	await expect.poll(headline).toMatchObject({ symptom: null, title: "Your function runs a network of 4." });
+	await expect.poll(() => cluster.stderr).toContain("Your function runs a network of 4.");
+	for (const title of SYMPTOMS.source.split("|")) expect(cluster.stderr).toContain(title);
+});
+
+test("correct code gets no symptom, even if links are cut and nodes die", { timeout: 400_000 }, async () => {
+	// This solution misses the bonus rule, and so sends the most messages that a correct one can.
+	const { cluster, first, get, headline, post } = await startCluster(
+		change(SOLUTION, ["to: others", "to: state.peers"]),
+	);
+	const ids = [first, first + 1, first + 2, first + 3];
+	const states = (nodes: number[]) => Promise.all(nodes.map((id) => get<NodeState>(`/${id}/state`)));
+	const peerCounts = async (nodes: number[]) => (await states(nodes)).map(({ peers }) => Object.keys(peers).length);
+	await expect.poll(() => peerCounts(ids)).toEqual([3, 3, 3, 3]);
+	await expect.poll(headline).toMatchObject({ title: "Your function runs a network of 4." });
+
+	// Isolated nodes have no peers, miss each other's primes, and each credit themselves.
+	const survivors = ids.slice(1);
+	await post(`/cluster/kill/${first}`);
+	for (const a of survivors) for (const b of survivors) await post(`/cluster/cut/${a}/${b}`);
+	await expect.poll(() => peerCounts(survivors)).toEqual([0, 0, 0]);
+	await expect.poll(headline).toMatchObject({ title: "The nodes run your function." });
+	expect(cluster.stderr).not.toMatch(SYMPTOMS);
+});
