@@ -1,6 +1,8 @@
-// Marker files: empty files in the data folder that make a user's `pause` or `leave` survive a restart.
+// Marker files: files in the data folder that make a user's `pause` or `leave` survive a restart. Most are empty.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { syncFolderSync } from "../platform/fsync.ts";
 import { isOutOfReach } from "../platform/write-fence.ts";
@@ -13,13 +15,25 @@ export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker));
 }
 
-/** Creates or deletes a marker file. Returns the reason if that fails. */
-export function setMarker(folder: string, marker: Marker, isSet: boolean): string | undefined {
-	if (hasMarker(folder, marker) === isSet && !isOutOfReach(folder)) return undefined;
+/** Returns the lines of a marker file; undefined if the marker is not set. */
+export function readMarker(folder: string, marker: Marker): string[] | undefined {
+	if (!hasMarker(folder, marker)) return undefined;
+	return attempt(() => readTextSync(join(folder, marker)), "").match(/[^\r\n]+/g) ?? [];
+}
+
+/** Creates a marker file with these lines, or deletes it. Returns the reason if that fails. */
+export function setMarker(
+	folder: string,
+	marker: Marker,
+	isSet: boolean,
+	lines: readonly string[] = [],
+): string | undefined {
+	if (hasMarker(folder, marker) === isSet && lines.length === 0 && !isOutOfReach(folder)) return undefined;
+
 	try {
 		if (isSet) {
 			makeFolder(folder);
-			writeFileSync(join(folder, marker), "");
+			writeFileSync(join(folder, marker), lines.map((line) => `${line}\n`).join(""), { flush: true });
 		} else rmSync(join(folder, marker), { force: true });
 		syncFolderSync(folder);
 		return undefined;

@@ -19,6 +19,8 @@ export class WorkQueue {
 	 * priority over the work that replaced it.
 	 */
 	readonly displaced = new Set<number>();
+	/** The keyOf() of each assignment that `leave` has promised to finish. It counts as begun even without a save file. */
+	promised: readonly string[] = [];
 	/** Whether worktodo.txt has yet to be read for the first time. */
 	isUnread = true;
 	readonly #folder: WorkFolder;
@@ -109,6 +111,7 @@ export class WorkQueue {
 			this.#folder.unconfirmed,
 			worktodo.forExponents(this.displaced),
 			worktodo.forExponents(this.begun),
+			this.promised.flatMap((key) => this.#lineOf(key) ?? []),
 			isOnlyBegun ? [] : worktodo,
 		];
 		return groups
@@ -153,6 +156,13 @@ export class WorkQueue {
 	markTested(exponent: number): void {
 		this.begun.delete(exponent);
 		this.displaced.delete(exponent);
+	}
+
+	#lineOf(key: string): Assignment | undefined {
+		const [, , exponent] = key.split(",");
+		const lines = [...this.#worktodo.forExponents([Number(exponent)])];
+		const [index] = matchingIndexes(key, lines);
+		return index === undefined ? undefined : lines[index];
 	}
 
 	/**

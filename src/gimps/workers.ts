@@ -124,12 +124,21 @@ export class Workers {
 		);
 	}
 
-	/** The exponents of the assignments that are still done after `isLeaving` is set. */
-	get toFinish(): number[] {
+	/** The keyOf() of each assignment that is still done after `isLeaving` is set, even if it has no save file. */
+	get promised(): readonly string[] {
+		return this.#lines.promised;
+	}
+
+	set promised(keys: readonly string[]) {
+		this.#lines.promised = keys;
+	}
+
+	/** The assignments that are still done after `isLeaving` is set. */
+	get toFinish(): Assignment[] {
 		const lines = this.#runningLines();
 		for (;;) {
 			const next = this.#lines.next(lines, { isOnlyBegun: true });
-			if (next === undefined) return lines.map(({ exponent }) => exponent);
+			if (next === undefined) return lines;
 			lines.push(next);
 		}
 	}
@@ -251,6 +260,7 @@ export class Workers {
 				onResult: (result) => this.#options.onResult(worker, result),
 			});
 			if (assignment.type === "test") this.#lines.markTested(assignment.exponent);
+			this.promised = this.promised.filter((key) => matchingIndexes(key, [assignment]).length === 0);
 		} catch (error) {
 			// Preemption or a disk outage is not a failure: the job resumes later if its line is still in worktodo.txt.
 			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {

@@ -34,8 +34,7 @@ import type { OnState } from "../service/types.ts";
 import { withEngine } from "../computing/with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
 import { withCores } from "./cores.ts";
-import { answerLeave, finishLeaving, LEAVING_NOTE } from "./leaving.ts";
-import { hasMarker } from "../../control/markers.ts";
+import { answerLeave, finishLeaving, LEAVING_NOTE, requireAllSent, resumeLeaving } from "./leaving.ts";
 import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
 import { writeMetrics } from "./metrics-file.ts";
 import { WORK_OPTIONS } from "./options.ts";
@@ -199,8 +198,7 @@ async function work(
 			runOnPrime(config["on-prime"], Number(result["exponent"]), (reason) => log(`--on-prime failed: ${reason}`));
 		},
 	});
-	workers.isLeaving = hasMarker(dataDir, "leaving");
-	if (workers.isLeaving) log(LEAVING_NOTE);
+	resumeLeaving(workers, dataDir, log);
 	const needsServer = config.primenet || giveBackExponent !== null;
 	const client = needsServer
 		? await openSession(config, credit, problems, { folder, workers, engine, signal, log })
@@ -279,7 +277,7 @@ async function work(
 		const warning = warningAboutPreference(config.workpref ?? (client && storedPreference(dir)) ?? "");
 		if (warning !== undefined) log(`warning: ${warning}`);
 		const leave = async (): Promise<true> => {
-			await finishLeaving({ workers, client, dataDir, signal, log });
+			await finishLeaving({ workers, client, dir, dataDir, signal, log });
 			onState("left");
 			return true;
 		};
@@ -302,6 +300,7 @@ async function work(
 			if (workers.hasLeft) return await leave();
 			// Loop again if there are new results: the next exchange with the server uploads them, and may fetch more work.
 			if (resultCount > countBefore || (await client.awaitOtherWork())) continue;
+			requireAllSent(dir);
 			if (hasReachedServer) return isDone;
 			throw new CommandError(
 				"could not request work from the GIMPS server (see the error above); nothing is lost, so try again later",

@@ -2,7 +2,7 @@
 // autoprimenet.py (or several versions, separated as in PATH), further tests run that too, and
 // redirect all its requests to a fake server on this machine.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -67,6 +67,15 @@ with open("results_sent.txt", "a") as sent:
         print("server: gets", result["exponent"], "of", result["user"])
         if str(result["exponent"]) in os.environ["REFUSED"]: logging.error("PrimeNet error %s: %s", 48, "Invalid residue")
         sent.write(line)
+`;
+
+/** Sends the results, but exits normally without uploading any proof while the file "busy" exists. */
+const FAKE_SENDER = `
+import glob, os, sys, time
+os.chdir(sys.argv[sys.argv.index("--workdir") + 1])
+if "--timeout" not in sys.argv or sys.argv[sys.argv.index("--timeout") + 1] != "0": time.sleep(600)
+if os.path.exists("results.json.txt"): open("results_sent.txt", "w").write(open("results.json.txt").read())
+for proof in [] if os.path.exists("busy") else glob.glob("proof/*.proof"): os.remove(proof)
 `;
 
 describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () => {
@@ -148,6 +157,24 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		expect(out).toContain("the oldest has waited 3 d");
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);
+	});
+
+	it.each(["leave", "--exit-when-done"])("fails after %s for as long as a proof is unsent", async (ending) => {
+		const marker = join(folder, "gimps-data", "leaving");
+		const args = ending === "leave" ? [] : [ending];
+		for (const name of ["gimps-data", "proof"]) mkdirSync(join(folder, name));
+		writeFileSync(join(folder, "autoprimenet.py"), FAKE_SENDER);
+		writeFileSync(join(folder, "results.json.txt"), `${JSON.stringify({ status: "C", exponent: 110_527 })}\n`);
+		for (const name of ["busy", "proof/110527-5.proof"]) writeFileSync(join(folder, name), "");
+		if (ending === "leave") writeFileSync(marker, "");
+
+		expect(await start(...args), output).toBe(1);
+		expect(output).toContain(`could not send 1 proof in ${join(folder, "proof")} to the GIMPS server`);
+		expect(existsSync(marker)).toBe(ending === "leave");
+
+		rmSync(join(folder, "busy"));
+		expect(await start(...args), output).toBe(0);
+		expect(existsSync(marker)).toBe(false);
 	});
 
 	it("gives AutoPrimeNet the real path of its folder", async () => {

@@ -52,6 +52,7 @@ if "--unreserve" in sys.argv:
     rest = read().replace(line, "")
     open("worktodo.txt", "w").write(rest)
     sys.exit()
+if os.path.exists("results.json.txt") and "--timeout" in sys.argv: open("results_sent.txt", "w").write(open("results.json.txt").read())
 def get_assignments(tasks):
     work = {} if tasks else ask(t="ga")
     if "k" in work:
