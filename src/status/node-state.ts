@@ -109,8 +109,9 @@ const MEMBER_STATE = s.object({
 
 /**
  * What a machine of a club is doing. working: it is testing or verifying. idle: it is doing neither, although its range
- * is not done. relaying: it has no workers. silent: it is neither connected nor renews a lease, and its published status
- * does not explain that. rejected: its key is "wrong" or "forked".
+ * is not done. relaying: it has no workers. silent: it is neither connected nor renews a lease, and either its
+ * connection to this node has ended, or its published status does not explain the silence. rejected: its key is "wrong"
+ * or "forked".
  */
 export const ACTIVITIES = [
 	"working",
@@ -124,6 +125,8 @@ export const ACTIVITIES = [
 	"rejected",
 ] as const;
 export type Activity = (typeof ACTIVITIES)[number];
+
+const MACHINE_COUNTS = s.list(s.object({ activity: s.oneOf(ACTIVITIES, "silent"), count: s.number(1) }));
 
 /** The whole shared search, as this node sees it. */
 const CLUB_STATE = s.objectOrNull({
@@ -143,7 +146,9 @@ const CLUB_STATE = s.objectOrNull({
 			name: s.text(),
 			...LABEL,
 			is_own: s.boolean(),
-			machines: s.list(s.object({ activity: s.oneOf(ACTIVITIES, "silent"), count: s.number(1) })),
+			machines: MACHINE_COUNTS,
+			/** The same machines by the state that each has last signed. It outlasts a disconnection by up to three days. */
+			announced: s.optional(MACHINE_COUNTS),
 			/**
 			 * The search range of the machines in this entry; null if it is the same as this node's, if they have not
 			 * published it, or if they are offline.
@@ -168,6 +173,7 @@ const CLUB_STATE = s.objectOrNull({
 			member: s.text(),
 			...LABEL,
 			activity: s.oneOf(ACTIVITIES, "silent"),
+			announced: s.optional(s.oneOf(ACTIVITIES, "silent")),
 			done: s.number(),
 			expires: s.time(),
 			last_contact: s.timeOrNull(),

@@ -13,6 +13,7 @@ const SAVE_EVERY_SECONDS = 3_600;
 export class LinkTimes {
 	readonly #file: string | null;
 	readonly #byKey = new Map<string, number>();
+	readonly #ofThisRun = new Set<string>();
 	#connected: readonly string[] = [];
 	#savedAt = 0;
 
@@ -27,11 +28,16 @@ export class LinkTimes {
 		return this.#byKey.get(key) ?? 0;
 	}
 
+	wasLinkedInThisRun(key: string): boolean {
+		return this.#ofThisRun.has(key);
+	}
+
 	/** Call this every few seconds. A link that has closed since the last call counts until now. */
 	update(now: number, connected: readonly string[]): void {
 		for (const key of [...this.#connected, ...connected]) {
 			this.#byKey.delete(key);
 			dropOldest(this.#byKey.set(key, Math.ceil(now)), MAX_KEYS);
+			dropOldest(this.#ofThisRun.add(key), MAX_KEYS);
 		}
 		const isChanged = connected.join() !== this.#connected.join();
 		this.#connected = connected;
