@@ -6,7 +6,7 @@ import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
 import { isComputedByOthers } from "../../gimps/result.ts";
 import { readRunDetails } from "../../gimps/run-details.ts";
 import { memberNames } from "../../common/member-names.ts";
-import { BY_PROGRAM, markerOf } from "../../daemon/compute/proofs/prune-proofs.ts";
+import { BY_PROGRAM, markerOf } from "../../daemon/compute/proofs/list-proofs.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 import { recordsOf } from "../../search/batch.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";

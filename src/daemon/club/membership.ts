@@ -128,7 +128,9 @@ export class Membership {
 		// A node that is searching usually has a few results on their way, which is no reason for a warning.
 		const prefix = isAlone ? "warning: " : "so far, ";
 		const own = undelivered === null ? [allClear] : [`${prefix}no peer is known to have ${undelivered.what}`, outlook];
+
 		const machines = this.#club.invitedMachines();
+		await this.#soleCopies.awaitReceipts(machines);
 		const kept = await this.#soleCopies.findOfClub(machines);
 		const offline = await this.#soleCopies.findOffline(machines);
 		if (offline !== null) own.push(`only offline members also have ${offline.what}`, offline.hint);

@@ -64,9 +64,8 @@ function currentReservations(notices: readonly Notice[]): Notice[] {
 	const latest = new Map<number, Notice>();
 	for (const notice of notices) {
 		const [exponent, kind] = notice.record;
-		// Any notice except "T" (a proof check has begun) supersedes the exponent's earlier reservation. That includes a
-		// proof offer, which is published only after the test has finished.
-		if (kind !== "T") latest.delete(exponent);
+		// A proof offer supersedes the exponent's reservation, because it is published only after the test has finished.
+		if (kind === "A" || kind === "P") latest.delete(exponent);
 		if (typeof reservationIn(notice.record)?.done === "number") latest.set(exponent, notice);
 	}
 	return [...latest.values()].toReversed().slice(0, MAX_RESERVATIONS_PER_KEY);

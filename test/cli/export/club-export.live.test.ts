@@ -121,6 +121,42 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 	expectComplete(salvaged);
 });
 
+test("a repeated export marks a proof that was fetched again, but only if the file itself was copied", async () => {
+	const [dataDir, out] = [bed.folder(), bed.folder()];
+	const node = await startNode([
+		"--from=9700",
+		"--to=9750",
+		"--prove-above=0",
+		"--workers",
+		"1",
+		"--data-dir",
+		dataDir,
+	]);
+	await node.logged("range settled");
+	await node.end("SIGTERM");
+	const stored = join(dataDir, `node-${node.port}`, "proofs");
+	const [absent, ...present] = proofsIn(stored).map((name) => join(stored, name));
+	const takeMarkers = (): string[] => {
+		const markers = readdirSync(stored).flatMap((name) => (name.endsWith(".exported") ? join(stored, name) : []));
+		for (const marker of markers) rmSync(marker);
+		return markers.map((marker) => marker.replace(/exported$/, "proof"));
+	};
+
+	// The server accepts one result without its proof.
+	renameSync(absent!, `${absent}.away`);
+	expect(await exportTo(out, dataDir)).toContain(`keep ${out} until it is uploaded`);
+	renameSync(`${absent}.away`, absent!);
+	writeFileSync(join(out, "results_sent.txt"), readFileSync(join(out, "results.json.txt")));
+	expect(takeMarkers()).toEqual(present);
+
+	await exportTo(out, dataDir);
+	expect(takeMarkers(), "while the folder has the files").toEqual(present);
+
+	rmSync(join(out, "proof"), { recursive: true });
+	expect(await exportTo(out, dataDir)).not.toContain("until it is uploaded");
+	expect(takeMarkers(), "after their upload").toEqual(present);
+});
+
 test("only what is verified is exported, each result once, and never under a wrong name", async () => {
 	const [dataDir, out] = [bed.folder(), bed.folder()];
 	const node = join(dataDir, "node-5001");

@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import type { Machine } from "../../../src/daemon/club/roster.ts";
 import { SoleCopies, type SoleCopiesDependencies } from "../../../src/daemon/club/sole-copies.ts";
-import { RANK } from "../../../src/daemon/compute/proofs/retention.ts";
 
 const offline = (key: string, silentSeconds: number) =>
 	({
@@ -31,11 +30,13 @@ it.for([
 it("names each proof that depends on offline members, and only the members that have those proofs", async () => {
 	const exponents = Array.from({ length: 50 }, (_, index) => 10_001 + index);
 	const stored = [
-		...exponents.map((exponent) => ({ exponent, rank: RANK.copy, holders: ["ann"] })),
-		{ exponent: 20_011, rank: RANK.copy, holders: ["bob", "cleo"] },
-		{ exponent: 20_021, rank: RANK.finished, holders: ["bob"] },
+		...exponents.map((exponent) => ({ exponent, holders: ["ann"] })),
+		{ exponent: 20_011, holders: ["bob", "cleo"] },
+		{ exponent: 20_021, isExported: true, holders: ["bob"] },
+		{ exponent: 20_023, hash: "confirmed", holders: ["bob"] },
 	];
-	const node = { folder: "node-1", proofs: { list: () => Promise.resolve(stored) } };
+	const core = { isHandedOver: (hash: string) => hash === "confirmed" };
+	const node = { folder: "node-1", core, proofs: { list: () => Promise.resolve(stored) } };
 	const copies = new SoleCopies(node as unknown as SoleCopiesDependencies, () => 0);
 	const machines = ["ann", "bob", "cleo"].map((key) => ({ ...offline(key, 0), name: key, isPresent: key === "cleo" }));
 	expect(await copies.findOffline(machines)).toEqual({

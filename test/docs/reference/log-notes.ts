@@ -71,7 +71,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a test on this node produced a residue that differs from the one in an imported list: one of the two is wrong",
 	"proof-deleted": "`foreign` is true for another member's proof, and `checked` if the result had been double-checked",
 	"proof-disk-full":
-		"a club member without workers [accepts no more proofs](../hunting/club.md#where-proofs-are-kept) until you export",
+		"a club member without workers [stores no more proofs, and only passes them on](../hunting/club.md#where-proofs-are-kept) until you export",
 	"copies-offline": "after `leave`; those members may have left without this node's knowledge",
 	"proofs-over-limit": "the node [keeps them](../hunting/graphics-cards.md#disk-and-results)",
 	"program-paused":

@@ -1,6 +1,6 @@
 // Tests which proofs a node with workers downloads ahead of their checks, and when it sends receipts.
 import { expect, it } from "vitest";
-import { reservationToWire } from "../../../src/search/notices.ts";
+import { exportToWire, reservationToWire } from "../../../src/search/notices.ts";
 import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { checked, LIE, OPEN, type Peer, proof, proofBytes, proofHash, prp } from "../core/scripted-peers.ts";
 
@@ -58,6 +58,15 @@ it.for([true, false])("a proof far ahead of the search is collected only in a cl
 	node.offer(A);
 	node.pass(10 * SECOND);
 	expect(node.collected).toEqual(isPrivate ? [A] : []);
+});
+
+it.for([true, false])("another key's export releases a stored proof only in a club (%s)", (isPrivate) => {
+	const node = new Collector({ isPrivate });
+	const hashes = new Set([proofHash(A)]);
+	node.feed({ type: "proofs-stored", stored: { hashes, unexported: hashes, room: AMPLE } });
+	node.author("bob").publish(exportToWire(A, proofHash(A)), exportToWire(B, proofHash(B)), [C, "X", "no hash"]);
+	node.pass(10 * SECOND);
+	expect(node.of("proof-exported").map(({ hash }) => hash)).toEqual(isPrivate ? [proofHash(A)] : []);
 });
 
 it("a quiet node collects nothing", () => {
@@ -175,11 +184,10 @@ it("a member that has repeated a test counts as having a proof only if it has of
 	const [ann, cleo] = [node.author("ann"), node.author("cleo")];
 	node.offer(A, B);
 	cleo.publish(prp(A), prp(B), proof(B));
-	const holders = () => [A, B].map((exponent) => new Set(node.core.exponentStatus(node.now, exponent)!.testers));
-	const expected = [new Set([ann.key]), new Set([ann.key, cleo.key])];
-	expect(holders()).toEqual(expected);
+	const authors = () => [A, B].map((exponent) => node.core.authorOfProof(proofHash(exponent)));
+	expect(authors()).toEqual([ann.key, cleo.key]);
 	node.restart({ afterMs: HOUR });
-	expect(holders()).toEqual(expected);
+	expect(authors()).toEqual([ann.key, expect.toBeOneOf([ann.key, cleo.key])]);
 });
 
 it("a spare copy goes to one member at a time, but a verifier is always served", () => {

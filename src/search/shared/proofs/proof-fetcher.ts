@@ -69,6 +69,8 @@ export class ProofFetcher {
 	readonly #downloads = new Map<number, Download>();
 	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
 	readonly #interrupted = new Map<string, number>();
+	/** The hash of the complete file that is in transit (transit.ts). */
+	#held: string | undefined;
 	/** When each link's rate limiter, a leaky bucket, will be empty. */
 	readonly #bucketEmptyAt = new Map<number, number>();
 	/** When the partner on each link last requested a piece. */
@@ -114,8 +116,10 @@ export class ProofFetcher {
 
 	/** Downloads the file unless it is on disk, and has it checked. Calls onFailure if no partner delivers it. */
 	start(now: number, proof: SignedProof, onFailure: OnFailure, { isHashOnly = false } = {}): void {
-		const storedBytes = this.#interrupted.get(proof.hash);
+		const storedBytes = this.isHeld(proof) ? proof.bytes : this.#interrupted.get(proof.hash);
 		this.#interrupted.delete(proof.hash);
+		if (this.isHeld(proof)) this.#held = undefined;
+
 		const pieces = Math.floor(Math.min(storedBytes ?? 0, proof.bytes - 1) / PROOF_PIECE_BYTES);
 		const download: Download = {
 			proof,
@@ -234,6 +238,25 @@ export class ProofFetcher {
 	/** Ends a successful download. The file stays on disk, to be served to other peers. */
 	finish(exponent: number): void {
 		this.#downloads.delete(exponent);
+	}
+
+	/** Ends a successful download that is not stored. The file stays until release(), or until start() takes it over. */
+	hold({ exponent, hash }: PublishedProof): void {
+		this.#downloads.delete(exponent);
+		this.#held = hash;
+	}
+
+	isHeld({ hash }: PublishedProof): boolean {
+		return this.#held === hash;
+	}
+
+	/** Deletes a file that is held, or whose download was interrupted. */
+	release(proof: PublishedProof): void {
+		this.discard(proof.hash);
+		if (!this.isHeld(proof)) return;
+
+		this.#held = undefined;
+		this.#dependencies.emit({ type: "drop-proof", hash: proof.hash });
 	}
 
 	/** Ends the download, if there is one, and deletes what has arrived. A file that was acknowledged is kept. */

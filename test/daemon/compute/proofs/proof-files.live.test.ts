@@ -141,10 +141,9 @@ test("receipts survive a restart, even those that came before the file or the se
 	expect(await readFile(join(folder, `${HASH}.sent`), "utf8")).toBe("ann\ncleo\n!cleo\nbob\n");
 	const files = open({}, 1e9, { club });
 	expect(await files.list()).toMatchObject([{ holders: ["ann", "bob"] }]);
-	expect(stored).toMatchObject({ delivered: new Set([HASH]), lastCopies: new Set() });
+	expect(stored).toMatchObject({ delivered: new Set([HASH]), unexported: new Set([HASH]) });
 	files.setKeepers(new Set(["cleo", "eve"]));
-	await files.flush();
-	expect(stored.lastCopies).toEqual(new Set([HASH]));
+	expect(await files.list()).toMatchObject([{ holders: [], isKeptElsewhere: false }]);
 });
 
 test.for([CONTENT, Buffer.from("another file")])(
@@ -168,20 +167,27 @@ test.for([CONTENT, Buffer.from("another file")])(
 	},
 );
 
-test("a club's full relay refuses proofs and says so once, but still fetches for an export", async () => {
+test("a club's full relay only passes proofs on and says so once, but still fetches for an export", async () => {
 	const events: string[] = [];
 	const options = { workers: 0, club: { keyOf: () => undefined }, emit: (name: string) => events.push(name) };
 	const files = open({}, 2.5 * CONTENT.length, options);
 	const first = await receive(files, undefined, 1);
 	expect(events).toEqual([]);
 	const [second, third] = [await receive(files, undefined, 2), await receive(files, undefined, 3)];
-	expect(third.outcome).toBe("failed");
+	expect(third.outcome).toBe("in-transit");
+	expect(stored.hashes).not.toContain(third.hash);
+	files.readPiece(1, third.hash, 0);
+	expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
+
 	files.require(third.hash);
 	await receive(files, undefined, 3);
 	expect(stored.hashes).toEqual(new Set([first.hash, second.hash, third.hash]));
 	for (const { hash } of [second, third]) await writeFile(join(folder, `${hash}.exported`), "");
 	const fourth = await receive(files, undefined, 4);
 	expect(stored.hashes).toEqual(new Set([first.hash, fourth.hash]));
+	expect([...stored.exported!.keys()], "the club must still learn of these").toEqual(
+		expect.arrayContaining([second.hash, third.hash]),
+	);
 	expect(events).toEqual(["proof-disk-full"]);
 });
 
