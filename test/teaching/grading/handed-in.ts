@@ -58,7 +58,7 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["b notepad.py.txt", true, 8, ""],
 	["c milliseconds.py", false, 7, "marked as alive"],
 	["d loops.py", false, 5, "never returns when it gets a PRIME"],
-	["e loops.js", false, 5, "never returns when it gets a PRIME"],
+	["e loops.js", false, 6, "never returns when it gets a PRIME"],
 	["f no bonus.js", true, 8, "Hard mode"],
 	["g throws.ts", false, 0, "Line 7: TypeError"],
 	["h syntax.ts", false, 0, "Line 20: "],

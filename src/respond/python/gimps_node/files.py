@@ -83,9 +83,7 @@ def import_module(
     if level > 0 or folder is None or package not in REPLACEABLE or not is_shadowed(package, globals or {}, folder.path):
         return real_import(name, globals, locals, fromlist, level)
 
-    own_modules = sys.modules.setdefault(OWN_PACKAGE, types.ModuleType(OWN_PACKAGE))
-    own_modules.__path__ = [folder.path]
-    own = importlib.import_module(f"{OWN_PACKAGE}.{package}")
+    own = import_own(package, folder.path)
     # The file may be unrelated, such as an old random.py, so the standard module supplies the names that it lacks.
     vars(own).setdefault("__getattr__", lambda attribute: getattr(real_import(package), attribute))
     if name != package and "__path__" not in vars(own):
@@ -93,6 +91,20 @@ def import_module(
 
     innermost = real_import(f"{OWN_PACKAGE}.{name}", globals, locals, fromlist, level)
     return innermost if fromlist else own
+
+
+def import_own(name: str, path: str) -> types.ModuleType:
+    own_modules = sys.modules.setdefault(OWN_PACKAGE, types.ModuleType(OWN_PACKAGE))
+    own_modules.__path__ = [path]
+    return importlib.import_module(f"{OWN_PACKAGE}.{name}")
+
+
+def find_in_own_node(main_globals: dict[str, Any], name: str) -> Any:
+    """The main file is the module "node", as in the original exercise. A name that it lacks may be in the user's own
+    node.py."""
+    if name.startswith("__") or folder is None or not is_shadowed("node", main_globals, folder.path):
+        raise AttributeError(f"module 'node' has no attribute '{name}'")
+    return getattr(import_own("node", folder.path), name)
 
 
 def is_shadowed(package: str, importer: dict[str, Any], path: str) -> bool:

@@ -7,6 +7,7 @@ user's own fields of STATE, keep their values.
 """
 
 import collections
+import functools
 import json
 import os
 import re
@@ -36,7 +37,7 @@ class Node:
         # The (originator, msg_id) pairs that the real node was asked to remember.
         self.remembered = set()
         provided = provided_globals(port, module, program.file)
-        self.globals.update(provided, __file__=program.path)
+        self.globals.update(provided, __file__=program.path, __getattr__=functools.partial(files.find_in_own_node, self.globals))
         ports = [port, *peers, *range(port + 1, port + program.argument_count)]
         sys.argv[:] = [program.file, *(str(max(each, LOWEST_PORT)) for each in ports[: program.argument_count])]
         os.environ["PORT"] = sys.argv[1]
