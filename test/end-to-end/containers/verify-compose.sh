@@ -142,7 +142,9 @@ state_has() {
 
 check_hosts() {
 	docker save --output "$work/gimps-node.tar" gimps-node
-	ip link add lan type bridge && ip link set lan up
+	# The switch has its own namespace, because the first engine's firewall drops all traffic across bridges.
+	ip netns add switch
+	ip -n switch link add lan type bridge && ip -n switch link set lan up
 	for host in 1 2 3; do start_host "$host"; done
 
 	for host in 1 2 3; do on "$host" 'docker run -d --name gimps-node -p 5001:5001 gimps-node --lan --peers "$SEED:5001"'; done
@@ -173,8 +175,8 @@ check_hosts() {
 start_host() {
 	local name=lab$1
 	ip netns add "$name"
-	ip link add "cable$1" type veth peer name eth0 netns "$name"
-	ip link set "cable$1" master lan up
+	ip -n switch link add "cable$1" type veth peer name eth0 netns "$name"
+	ip -n switch link set "cable$1" master lan up
 	ip -n "$name" address add "10.214.0.$1/24" dev eth0
 	ip -n "$name" link set eth0 up
 	ip -n "$name" link set lo up
