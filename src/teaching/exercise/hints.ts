@@ -69,8 +69,8 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 		py: "call update_last_heard_from(msg_originator) for a PRIME, outside any other condition",
 	},
 	forward: {
-		js: 'return { do: "send", to: state.peers, message: { ...message, msg_forwarder: state.id } } for a PRIME. Only the ttl decides whether to forward',
-		py: 'call send_message_to(peer, {"msg_type": PRIME, "msg_originator": msg_originator, "ttl": ttl, "data": data}, True) for each peer in STATE["peers"]. Only the ttl decides whether to forward',
+		js: 'return { do: "send", to: state.peers, message: { ...message, msg_forwarder: state.id } } for every PRIME, large or small. The next rule deals with the ttl',
+		py: 'call send_message_to(peer, {"msg_type": PRIME, "msg_originator": msg_originator, "ttl": ttl, "data": data}, True) for each peer in STATE["peers"], for every PRIME. The next rule deals with the ttl',
 	},
 	ttl: {
 		js: "test message.ttl > 0 first, and then make one copy with ttl: message.ttl - 1",
@@ -128,10 +128,15 @@ export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | 
 
 	const { language } = source;
 	const isWritten = WRITTEN[rule][language].test(withoutComments(source).replaceAll(/\s/g, ""));
-	const last = isWritten
-		? "Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here."
-		: `One way is to ${SUGGESTIONS[rule][language]}.`;
-	return [reminder, `You need ${NAMES[rule][language]}.`, last];
+	const [names, suggestion] = [`You need ${NAMES[rule][language]}.`, SUGGESTIONS[rule][language]];
+	if (!isWritten) return [reminder, names, `One way is to ${suggestion}.`];
+
+	return [
+		reminder,
+		names,
+		"Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here.",
+		`For comparison, a correct solution could ${suggestion}.`,
+	];
 }
 
 function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {
