@@ -13,8 +13,10 @@ import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine
 
 const NODE = { name: `node-linux-${process.arch}`, version: pinnedNodes()[0].version };
 const REGISTRY = "http://127.0.0.1:4873";
+/** Unpacking Node takes many seconds of CPU time, and the service then needs half a minute to notice and restart. */
+const SLOW = { timeout: 900_000 };
 
-test("a service runs the next version, with the Node that it has fetched", async ({ skip, onTestFinished }) => {
+test("a service runs the next version, with the Node that it has fetched", SLOW, async ({ skip, onTestFinished }) => {
 	const reason = HAS_OLD_NODE ? systemdSkipReason() : "there is no old Node";
 	if (reason !== undefined) skip(reason);
 	const machine = new SystemdMachine();
@@ -54,7 +56,8 @@ test("a service runs the next version, with the Node that it has fetched", async
 	await install("99.0.0");
 	expect(await run("gimps-node --version")).toBe("99.0.0\n");
 	await eventually("cat .local/state/gimps-node/*.json").toContain("99.0.0");
-	await run("echo Test=4423 >worktodo.txt");
+	// The running service may be rewriting worktodo.txt, and would undo a change to it.
+	await run("echo Test=4423 >next.txt; mv next.txt worktodo.add");
 	await eventually("grep 4423 results.json.txt").toContain('"version":"99.0.0"');
 });
 
