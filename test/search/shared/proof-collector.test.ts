@@ -69,6 +69,27 @@ it.for([true, false])("another key's export releases a stored proof only in a cl
 	expect(node.of("proof-exported").map(({ hash }) => hash)).toEqual(isPrivate ? [proofHash(A)] : []);
 });
 
+it.for<[string, boolean, (peer: Peer) => unknown]>([
+	["stays", true, () => {}],
+	["disconnects", false, (peer) => peer.close()],
+	["deletes the file", false, (peer) => peer.send("PIECE", { ...ABOUT_A, copy: "deleted" })],
+	["leaves too", false, (peer) => peer.send("PIECE", { ...ABOUT_A, copy: "last" })],
+])("if a member acknowledges a leaver's proof and %s, its receipt counts: %s", ([, counts, act]) => {
+	const node = new Collector({ isPrivate: true });
+	const [keeper, hashes] = [node.partner(), new Set([proofHash(A)])];
+	const offers = () => node.carrier.got("PIECE").filter(({ data }) => data.copy === "last");
+	node.feed({ type: "proofs-stored", stored: { hashes, unexported: hashes, room: AMPLE } });
+	keeper.send("PIECE", { ...ABOUT_A, stored: true });
+	node.feed({ type: "leave", isLeaving: true });
+	expect(node.core.isHandedOver(proofHash(A)), "by a receipt from before leave").toBe(false);
+
+	keeper.send("PIECE", { ...ABOUT_A, stored: true });
+	act(keeper);
+	node.pass(SECOND);
+	expect(node.core.isHandedOver(proofHash(A))).toBe(counts);
+	expect(offers()).toHaveLength(counts ? 1 : 2);
+});
+
 it("a quiet node collects nothing", () => {
 	const node = new Collector({ relayedProofBytes: 0 });
 	node.offer(A);
