@@ -259,7 +259,8 @@ export class Workers {
 				compute: (request) => this.#compute(worker, request, AbortSignal.any([stop, preempt.signal])),
 				onResult: (result) => this.#options.onResult(worker, result),
 			});
-			if (assignment.type === "test") this.#lines.markTested(assignment.exponent);
+			// Saves of P-1 would otherwise make a leaving worker go on to the test of the same exponent.
+			if (assignment.type === "test" || this.isLeaving) this.#lines.markTested(assignment.exponent);
 			this.promised = this.promised.filter((key) => matchingIndexes(key, [assignment]).length === 0);
 		} catch (error) {
 			// Preemption or a disk outage is not a failure: the job resumes later if its line is still in worktodo.txt.

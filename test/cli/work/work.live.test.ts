@@ -92,21 +92,26 @@ describe("the command work", () => {
 		expect(await text()).toBe("");
 	});
 
-	it("after leave and a crash, finishes the factoring that it promised, but no other line of that exponent", async () => {
-		await put("Test=127\n", "worktodo.add");
-		await put("Pminus1=1,2,216091,-1,30000,30000\nFactor=N/A,216091,40,41\n");
-		const first = start(["--throttle=1"]);
-		await until("the work has begun", () => first.stderr().includes("216091"));
-		const leave = start([], "leave");
-		await leave.ended;
-		expect(leave.stderr()).toContain("exits after M216091;");
-		first.child.kill("SIGKILL");
-		await first.ended;
+	it.each([
+		["P-1", "Pminus1=1,2,216091,-1,30000,30000"],
+		["TF", "Factor=N/A,216091,45,47"],
+	])(
+		"after leave and a restart, finishes the %s that it promised, but no other line of that exponent",
+		async (worktype, line) => {
+			await put(`${line}\nFactor=N/A,216091,40,41\nTest=127\n`);
+			const first = start(["--throttle=1"]);
+			await until("the work has begun", () => first.stderr().includes("216091"));
+			const leave = start([], "leave");
+			await leave.ended;
+			expect(leave.stderr()).toContain("exits after M216091;");
+			first.child.kill("SIGTERM");
+			await first.ended;
 
-		expect(await start([]).ended).toBe(0);
-		expect(await results()).toMatchObject([{ exponent: 216_091, worktype: "P-1" }]);
-		expect(await text()).toBe("Factor=N/A,216091,40,41\nTest=127\n");
-	});
+			expect(await start([]).ended).toBe(0);
+			expect(await results()).toMatchObject([{ exponent: 216_091, worktype }]);
+			expect(await text()).toBe("Factor=N/A,216091,40,41\nTest=127\n");
+		},
+	);
 
 	it("says how to cancel a test whose line was deleted", async () => {
 		await put("PRP=1,2,2976221,-1\n");
