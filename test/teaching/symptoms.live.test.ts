@@ -17,11 +17,11 @@ afterEach(() => bed.close());
 const SOLUTION = solutionOf("js");
 const SYMPTOMS = /forget each other|flood|don't spread|different finders/;
 
-async function startCluster(code?: string) {
+async function startCluster(code?: string, nodes = 4) {
 	const file = join(bed.folder(), "respond.js");
 	if (code !== undefined) writeFileSync(file, code);
 	const first = await freePorts(4);
-	const options = `--base-port ${first} --http 0 --ping-every 1 --generate-every 3`.split(" ");
+	const options = `--nodes ${nodes} --base-port ${first} --http 0 --ping-every 1 --generate-every 3`.split(" ");
 	const cluster = await bed
 		.run(["cluster", "--respond", file, ...options], { cwd: bed.folder() })
 		.printed("dashboard: ");
@@ -63,6 +63,14 @@ test("each symptom gets its headline, which a correct solution withdraws", { tim
 	await expect.poll(headline).toMatchObject({ symptom: null, title: "Your function runs a network of 4." });
 	await expect.poll(() => cluster.stderr).toContain("Your function runs a network of 4.");
 	for (const title of SYMPTOMS.source.split("|")) expect(cluster.stderr).toContain(title);
+});
+
+test("a correct function that is too slow for a large prime is not blamed", async () => {
+	const slow = change(SOLUTION, ["const find =", "while (message.data > 17);\nconst find ="]);
+	const { cluster, headline } = await startCluster(slow, 2);
+	await expect.poll(headline).toMatchObject({ symptom: null, title: expect.stringContaining("too large") });
+	expect(cluster.stderr).not.toMatch(SYMPTOMS);
+	expect(cluster.stderr).not.toContain("timed out");
 });
 
 test("correct code gets no symptom, even if links are cut and nodes die", { timeout: 400_000 }, async () => {

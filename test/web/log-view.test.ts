@@ -206,6 +206,7 @@ test("a call that threw is not explained by a rule while its exception has yet t
 	const call = { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions: [], failed: true };
 	const [checked] = checkCalls(recordOf([received("PING", 7, { call })]).entries).values();
 	expect(checked!.error).toBe("it ended with an error");
+	expect(checkCalls(recordOf([received("PING", 7, { call })]).entries, /* isFinished */ true).size).toBe(0);
 });
 
 test.each([

@@ -8,7 +8,6 @@ import { UsageError } from "../../options/reading.ts";
 import { atExit } from "../../platform/at-exit.ts";
 import { type Assignment, isUnreported, writeStarter } from "../../teaching/assignment.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
-import { isTimeoutReason, SLOW_TEST_NOTE } from "../../teaching/exercise/errors.ts";
 import { describeCheck } from "../../teaching/exercise/languages.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";
 import type { StarterKind } from "../../teaching/exercise/starters.ts";
@@ -51,7 +50,7 @@ export function printAssignment(
 		const hints = { count: hintsUnasked(report, starter), howToAsk: "open the dashboard" };
 		print([ruleSummary(report, paint), ...adviceLines(report, paint, hints)].join("\n"));
 	};
-	assignment.onError = (error) => print(describeError(error, assignment.report, paint));
+	assignment.onError = (error) => print(errorLine(error));
 	assignment.onHeadline = ({ title, caption }) => print(sanitize(`${title} ${caption}`));
 }
 
@@ -94,7 +93,7 @@ export function viewOfAssignment(
 			: [ruleSummary(report, paint), ...adviceLines(report, paint, hints, columns)];
 	const errorLines = errors
 		.filter((error) => isUnreported(error, report))
-		.flatMap((error) => wrap(describeError(error, report, paint), columns));
+		.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
 
 	const isUnfinished = report !== null && !isFinished(report.statuses);
 	return { file, headline, lines: [...checked, ...errorLines], isUnfinished };
@@ -107,11 +106,6 @@ function problemOf({ title, hints }: Report): string {
 /** How many hints a student sees without asking: one with the guided starter, until the required rules pass. */
 function hintsUnasked({ statuses }: Report, starter: StarterKind): number {
 	return starter === "guided" && !isFinished(statuses) ? 1 : 0;
-}
-
-function describeError(error: Assignment["errors"][number], report: Report | null, paint: Paint): string {
-	const isSlowTest = report !== null && isFinished(report.statuses) && isTimeoutReason(error.reason);
-	return isSlowTest ? paint.dim(SLOW_TEST_NOTE) : paint.tone.error(errorLine(error));
 }
 
 function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {

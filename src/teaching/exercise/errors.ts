@@ -68,14 +68,12 @@ export function adviceOnHang(messageType: string | undefined): string {
 }
 
 /**
- * Whether a real node's error is a timeout. In a solution that passes all rules, that is no mistake: such code tests
- * each prime itself, and the primes have become too large for it.
+ * Whether a real node's error is a timeout in a solution that passes all required rules. That is no mistake: such code
+ * tests each prime itself, and the primes have become too large for it.
  */
-export function isTimeoutReason(reason: string): boolean {
-	return /timed out/.test(reason);
+export function isSlowTest(reason: string, isFinished: boolean): boolean {
+	return isFinished && reason.includes("timed out");
 }
-
-export const SLOW_TEST_NOTE = "Your function ran out of time on a large prime. It need not test primes: the node does.";
 
 /** Whether the checker's message already reports this error of a running node. `at` is FILE:LINE. */
 export function reportsError(message: string, { at, reason }: Readonly<Record<"at" | "reason", string>>): boolean {

@@ -14,6 +14,11 @@ export interface Spread {
 export const DOES_NOT_RUN = "Your code does not run.";
 export const SOME_RULES_FAIL = "The nodes gossip, but some rules fail.";
 
+export const TOO_SLOW: Headline = [
+	"The primes have become too large for your function.",
+	"It follows the rules, but runs out of time. It need not test primes: the node does.",
+];
+
 export function floodHeadline(messages: number, seconds: number, useful: number): Headline {
 	const traffic = `${formatCount(messages)} messages in ${Math.round(seconds)} s`;
 	return ["Duplicates flood the network.", `${traffic}, and only ${useful} of them delivered a new prime.`];

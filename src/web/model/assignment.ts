@@ -1,11 +1,11 @@
 // Prepares the check of a student's file (`gimps-node cluster --respond FILE`) for display on the dashboard: the rules
 // that pass, the advice, and the nodes' errors.
-import { isTimeoutReason, reportsError, SLOW_TEST_NOTE } from "../../teaching/exercise/errors.ts";
+import { isSlowTest, reportsError } from "../../teaching/exercise/errors.ts";
 import { network, type ShownAssignment } from "./network.ts";
 
 /**
  * Returns the state of the student's assignment for display. It words the score as the terminal does, and omits node
- * errors that the advice already shows.
+ * errors that the advice or the headline already shows.
  */
 export function shownAssignment(): ShownAssignment | undefined {
 	const assignment = network.cluster?.assignment;
@@ -18,11 +18,13 @@ export function shownAssignment(): ShownAssignment | undefined {
 	const passed = required.filter(({ status }) => status === "holds");
 	const verdict =
 		report.verdict === "not graded" ? report.verdict : `${passed.length} of ${required.length} rules pass`;
-	const errors = assignment.errors.filter(({ reason }) => !report.finished || !isTimeoutReason(reason));
-	const notes = errors.length < assignment.errors.length ? [{ label: "Note", text: SLOW_TEST_NOTE }] : [];
+	const errors = assignment.errors.filter(({ reason }) => !isSlowTest(reason, report.finished));
 	const shown = [report.heading, ...report.details.map(({ text }) => text)];
 	const unreported = errors.filter((error) => !shown.some((text) => reportsError(text, error)));
 
-	const advice = { details: [...notes, ...report.details], is_error: report.is_error && !report.finished };
-	return { ...assignment, report: { ...report, verdict, ...advice }, errors: unreported };
+	return {
+		...assignment,
+		report: { ...report, verdict, is_error: report.is_error && !report.finished },
+		errors: unreported,
+	};
 }

@@ -5,6 +5,7 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Message } from "../../status/message-entries.ts";
 import { formatDate, formatRowTime, nodeColour } from "../common/format.ts";
+import { isSlowTest } from "../../teaching/exercise/errors.ts";
 import { classes } from "../common/ui.tsx";
 import { groupOf, isCatchUp, isCopyOf, isIntroduction, type Line } from "../model/log-lines.ts";
 import type { LogView } from "../model/log-view.ts";
@@ -150,9 +151,10 @@ function scrollToSelection(list: HTMLElement): void {
 
 function stylesOf(row: Row): (string | false)[] {
 	if (row.kind === "output") {
-		if (row.is_error) return [row.kind, "error"];
-		// In the assignment, a notice is a warning only if the checker has found a fault as well.
 		const assignment = network.cluster?.assignment;
+		if (row.is_error) return [row.kind, !isSlowTest(row.text, assignment?.report?.finished === true) && "error"];
+
+		// In the assignment, a notice is a warning only if the checker has found a fault as well.
 		const isWarning = assignment == null || assignment.report?.finished === false;
 		return [row.kind, ...(row.is_notice === true ? ["notice", isWarning && "suspect"] : [])];
 	}

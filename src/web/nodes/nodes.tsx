@@ -42,7 +42,9 @@ export function showCard(node: NodeRecord): void {
 /** If the server is lost meanwhile, the logs do without the rules. The header reports the loss. */
 async function loadRuleCheck(): Promise<void> {
 	const module = await import("../model/rule-check.ts").catch(() => null);
-	view.checkCalls ??= module?.checkCalls ?? null;
+	if (module === null) return;
+
+	view.checkCalls ??= (lines) => module.checkCalls(lines, network.cluster?.assignment?.report?.finished);
 }
 
 export function Nodes() {
