@@ -1,11 +1,13 @@
 // The commands that compute must say so when one of their processes crashes or hangs, and only then.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
 import { attempt } from "../../../src/common/attempt.ts";
-import { HangDetector } from "../../../src/engine/process/hangs.ts";
+import { createEngine } from "../../../src/engine/create-engine.ts";
+import { HANG_LIMITS, HangDetector } from "../../../src/engine/process/hangs.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { descendants, HAS_PROC, isAlive, suspend } from "../../helpers/process-tree.ts";
 import { skipFor } from "../../helpers/skip.ts";
@@ -59,6 +61,19 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 
 		process.kill(worker!, "SIGKILL");
 		await until("the warning has ended", () => !warnings().includes("has stopped responding"));
+	});
+
+	it("is told from one that only waits, here for a file", async () => {
+		const pipe = join(bed.folder(), "proof");
+		spawnSync("mkfifo", [pipe]);
+		const lines: string[] = [];
+		const engine = await createEngine({ workers: 1, threads: 1, nice: 0, onLog: (line) => lines.push(line) });
+		const verdict = engine.verifyProof(pipe).catch(() => "refused");
+
+		expect(await Promise.race([verdict, sleep(1_000 * (HANG_LIMITS.idleSeconds + 8), "waiting")])).toBe("waiting");
+		await writeFile(pipe, "");
+		await engine.close();
+		expect(lines.join()).not.toContain("stopped responding");
 	});
 
 	it.for([
