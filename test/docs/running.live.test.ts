@@ -75,7 +75,7 @@ describe("the commands of", skipFor(skipReason), () => {
 		await expect.poll(peerCounts, SLOWLY).toEqual([1, 1]);
 	});
 
-	test("monitoring.md filter, search and rotate a log", async () => {
+	test("monitoring.md filter, search and rotate a log, and write the metrics of work", async () => {
 		const { text, folder, find, start, run } = await openGuide("monitoring");
 		const log = () => readFileSync(join(folder, "5001.log"), "utf8");
 		const sendJunk = () => run("echo junk > /dev/tcp/127.0.0.1/5001");
@@ -96,6 +96,9 @@ describe("the commands of", skipFor(skipReason), () => {
 		await run(`${find("logrotate")} -f`);
 		expect(existsSync(join(folder, "5001.log.1.gz"))).toBe(true);
 		await expect.poll(() => sendJunk().then(log), SLOWLY).toMatch(/^\{/);
+
+		start(find("--metrics").replace("/var/lib/prometheus/node-exporter", folder));
+		await expect.poll(() => readFileSync(join(folder, "gimps.prom"), "utf8")).toMatch(/^gimps_work_running\{.*\} 1$/m);
 	});
 
 	test("networks.md connect two computers, and join a public and a private network", async () => {
