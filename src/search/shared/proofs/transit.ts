@@ -54,7 +54,7 @@ export class Transit<Offer extends SignedProof & { readonly retryAt: number }> {
 		}
 
 		const room = fetcher.stored.room.transit ?? 0;
-		const next = this.#asked.values().find((each) => now >= each.retryAt && each.bytes <= room && fetcher.isFree(each));
+		const next = [...this.#asked].find((each) => now >= each.retryAt && each.bytes <= room && fetcher.isFree(each));
 		if (next === undefined) return undefined;
 
 		if (next.hash !== current?.hash) this.#release();
