@@ -25,8 +25,13 @@ const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 /** The commands that users try when they want to stop a node. */
 const STOP_WORDS = ["stop", "shutdown", "kill", "quit", "exit", "halt"];
 const HELP_OPTIONS = ["--help", "-h"];
+const IS_BUN = "bun" in process.versions;
+/** These commands crash Bun itself or a child process, out of a handler's reach. `torture` would blame the machine. */
+const FATAL_TO_BUN = ["bench", "dht", "torture"];
 
 installProcessHandlers();
+// Bun claims to be a recent Node, but lacks node:sqlite and other parts. Commands that don't use them work.
+if (IS_BUN) process.on("uncaughtException", refuseBun).on("unhandledRejection", refuseBun);
 if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();
 await bypassProxyForLocalhost();
 const testScale = Number(process.env["GIMPS_TEST_TIMER_SCALE"]);
@@ -108,6 +113,13 @@ try {
 }
 // Exiting explicitly saves the time that Node would need to free its heap.
 process.once("beforeExit", () => process.exit());
+
+function refuseBun(): never {
+	process.stderr.write(
+		"gimps-node: Bun cannot run this command: install Node 24 or newer, and start it without --bun\n",
+	);
+	process.exit(1);
+}
 
 /** yargs' own completion() would also run the default command, because exitProcess is off. */
 async function printCompletionScript(): Promise<void> {
@@ -193,6 +205,7 @@ function normalizeArgument(arg: string): string {
 
 /** Finds errors that yargs does not detect, and reports ignored environment variables. */
 function checkArguments(argv: Parsed["argv"]): void {
+	if (IS_BUN && FATAL_TO_BUN.includes(String(argv._[0]))) refuseBun();
 	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0]))) {
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
 	}

@@ -5,6 +5,7 @@
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { IS_WINDOWS, withRetries, withRetriesSync } from "./locked-files.ts";
 import { DEFAULT_LIMIT_MIB, readUpTo } from "./read-up-to.ts";
 import { checkFences, fenced, fencedSync, fencesAround } from "./write-fence.ts";
@@ -27,7 +28,7 @@ export const truncateSync = fencedSync(fs.truncateSync);
 export const openSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.openSync) : fs.openSync, isOpenedToWrite);
 export const renameSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.renameSync) : fs.renameSync);
 export const rmSync = fencedSync(IS_WINDOWS ? withRetriesSync(fs.rmSync) : fs.rmSync);
-export const open = fenced(IS_WINDOWS ? withRetries(promises.open) : promises.open, isOpenedToWrite);
+export const open = fenced(IS_WINDOWS ? withRetries(openHandle) : openHandle, isOpenedToWrite);
 export const readFile = fenced(IS_WINDOWS ? withRetries(readBytes) : readBytes, never);
 export const writeFile = fenced(promises.writeFile);
 export const copyFile = fenced(promises.copyFile);
@@ -52,6 +53,14 @@ export function ensureFolder(path: string): void {
 		// Another compute process may have created the folder first.
 		if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
 	}
+}
+
+/** Yarn's Plug'n'Play replaces Node's file handles with its own, which lack sync() and `await using`. */
+async function openHandle(...args: Parameters<typeof promises.open>): Promise<promises.FileHandle> {
+	const file = await promises.open(...args);
+	if (!("pnp" in process.versions)) return file;
+
+	return Object.assign(file, { sync: () => promisify(fs.fsync)(file.fd), [Symbol.asyncDispose]: () => file.close() });
 }
 
 function isOpenedToWrite(_path: fs.PathLike, flags: fs.OpenMode = "r", _mode?: fs.Mode | null): boolean {

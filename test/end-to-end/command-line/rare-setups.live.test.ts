@@ -11,15 +11,41 @@ import { TestBed } from "../../helpers/test-bed.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-test.for([
-	["bun", /^gimps-node: Bun cannot .*install Node.*\n$/],
-	["pnp", /^gimps-node: Yarn's .*nodeLinker node-modules.*\n$/],
-] as const)("a runtime with process.versions.%s is refused in one line", async ([name, message]) => {
-	const imitation = preloadArgs(`process.versions.${name} = "1"`);
-	const command = bed.run(["test", "61"], { program: [process.execPath, ...imitation, `${ROOT}bin/gimps-node.js`] });
+function runWith(imitation: string, args: readonly string[]) {
+	return bed.run(args, { program: [process.execPath, ...preloadArgs(imitation), `${ROOT}bin/gimps-node.js`] });
+}
+
+const BUN = `
+	process.versions.bun = "1";
+	const { getBuiltinModule } = process;
+	process.getBuiltinModule = (name) => (name === "node:sqlite" ? undefined : getBuiltinModule(name));`;
+
+test.for(["test 61", "torture --minutes 0.01"])("under Bun, '%s' is refused in one line", async (line) => {
+	const command = runWith(BUN, line.split(" "));
 
 	expect((await command.ended).code).toBe(1);
-	expect(command.stderr).toMatch(message);
+	expect(command.stderr).toMatch(/^gimps-node: Bun cannot .*install Node.*\n$/);
+});
+
+test.for(["--version", "key club.key"])("under Bun, '%s' works", async (line) => {
+	expect((await runWith(BUN, line.split(" ")).ended).code).toBe(0);
+});
+
+const PLUG_AND_PLAY = `
+	const files = require("node:fs/promises");
+	const { open } = files;
+	const sync = () => { throw new Error("Method not implemented."); };
+	files.open = async (...args) => Object.assign(await open(...args), { sync, [Symbol.asyncDispose]: undefined });
+	process.versions.pnp = "3";
+	require("node:module").syncBuiltinESMExports();`;
+
+test("a test is saved through the file handles of Yarn's Plug'n'Play", async () => {
+	const preload = join(bed.folder(), "pnp.cjs");
+	writeFileSync(preload, PLUG_AND_PLAY);
+	const command = bed.run(["test", "9689"], { env: { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` } });
+
+	expect((await command.ended).code).toBe(0);
+	expect(command.stderr).not.toContain("died");
 });
 
 test("the dashboard opens despite the cookies of other programs", async () => {
