@@ -89,6 +89,9 @@ test("correct code gets no symptom, even if links are cut and nodes die", { time
 	await post(`/cluster/kill/${first}`);
 	for (const a of survivors) for (const b of survivors) await post(`/cluster/cut/${a}/${b}`);
 	await expect.poll(() => peerCounts(survivors)).toEqual([0, 0, 0]);
-	await expect.poll(headline).toMatchObject({ title: "The nodes run your function." });
+	// Each node finds a prime every 3 s, by when the headline has been renewed several times.
+	const primeCount = async () => (await states(survivors))[0]!.discoveries.length;
+	await expect.poll(primeCount).toBeGreaterThan((await primeCount()) + 1);
+	expect(await headline()).toMatchObject({ symptom: null });
 	expect(cluster.stderr).not.toMatch(SYMPTOMS);
 });
