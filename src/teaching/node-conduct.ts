@@ -18,6 +18,8 @@ export interface PrimeConduct {
 	announcedAt: number | null;
 	/** Whether the node has received the prime, and accepted it unless it had one as large. */
 	isReached: boolean;
+	/** Whether that was through a copy with some ttl left, and so not through a peer that repeats its largest prime. */
+	isReachedByGossip: boolean;
 	/** Whether the function has failed to accept the prime although it was larger, or to forward it. */
 	isWithheld: boolean;
 	/** The copies that the node has sent, without the periodic repetitions of its largest prime. */
@@ -84,6 +86,7 @@ export class NodeConduct {
 		const isAccepted = accepted?.exponent === prime.exponent;
 		if (isLarger && isAccepted && !prime.isReached) this.delivered++;
 		prime.isReached ||= isAccepted || !isLarger;
+		prime.isReachedByGossip ||= prime.isReached && entry.ttl > 0;
 		prime.isMiscredited ||= isLarger && isAccepted && accepted.sender !== finder;
 		prime.isMiscredited ||= copies.some((copy) => copy.msg_originator !== finder);
 
@@ -99,6 +102,7 @@ export class NodeConduct {
 			exponent,
 			announcedAt: null,
 			isReached: false,
+			isReachedByGossip: false,
 			isWithheld: false,
 			copies: 0,
 			isRepeated: false,

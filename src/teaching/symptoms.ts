@@ -30,7 +30,8 @@ const FLOOD_FACTOR = 2;
 /** Smaller networks get the limit of one with this many nodes. */
 const MIN_FLOOD_NODES = 4;
 
-const WAITING: Headline = ["The nodes run your function.", "They keep only the peers that it marks as alive."];
+/** The headline while there is nothing to say about the network. */
+export const WAITING: Headline = ["The nodes run your function.", "They keep only the peers that it marks as alive."];
 
 interface ObservedNode {
 	readonly state: NodeState;
@@ -119,11 +120,16 @@ function spreadsOf(nodes: readonly ObservedNode[], now: number): PrimeSpread[] {
 		const finder = group.find(isDue);
 		if (finder === undefined) return [];
 
+		// If a node has withheld the prime, the others may still get it later, by finding it too or from a repetition.
+		const isWithheld = group.some((prime) => prime.isWithheld);
+		const isReached = (prime: PrimeConduct): boolean =>
+			isWithheld ? prime.isReachedByGossip && prime.announcedAt === null : prime.isReached;
+
 		return {
 			exponent: finder.exponent,
-			reached: group.filter((prime) => prime !== finder && prime.isReached).length,
+			reached: group.filter((prime) => prime !== finder && isReached(prime)).length,
 			messages: sum(group.map(({ copies }) => copies)),
-			isWithheld: group.some(({ isWithheld }) => isWithheld),
+			isWithheld,
 		};
 	});
 	return spreads.toSorted((a, b) => b.exponent - a.exponent);

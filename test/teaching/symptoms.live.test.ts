@@ -43,12 +43,11 @@ test("each symptom gets its headline, which a correct solution withdraws", { tim
 	const { cluster, get, headline, save } = await startCluster();
 	await expect.poll(headline).toMatchObject({ symptom: "forgetting", caption: expect.stringContaining("never marks") });
 
-	save(change(SOLUTION, ["message.ttl > 0", "false"]));
+	// Nodes that do not learn of finders stay in a line, so that every prime has to be forwarded.
+	const learning = 'actions.push({ do: "hear", peer: message.msg_originator });';
+	save(change(SOLUTION, ["message.ttl > 0", "false"], [learning, ""]));
 	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringMatching(/ [0-2] of 3 /) });
 
-	// Only the first primes after a save are forwarded before they arrive directly, and those may be tied. The nodes
-	// stay in a line if they do not learn of finders.
-	const learning = 'actions.push({ do: "hear", peer: message.msg_originator });';
 	save(change(SOLUTION, ["sender: message.msg_originator", "sender: message.msg_forwarder"], [learning, ""]));
 	await expect.poll(headline).toMatchObject({ symptom: "finders" });
 
