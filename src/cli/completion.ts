@@ -28,6 +28,14 @@ export function withDefaultCommand(words: readonly string[]): readonly string[] 
 export async function valueChoices(words: readonly string[]): Promise<readonly string[] | null> {
 	// What follows -- is the command line of another program.
 	if (words.slice(0, -1).includes("--")) return [];
+
+	// Fish passes --name=value as one word, and replaces all of it.
+	const [, typedName] = /^(--[\w-]+)=/.exec(words.at(-1) ?? "") ?? [];
+	if (typedName !== undefined) {
+		const choices = await valueChoices([...words.slice(0, -1), typedName, ""]);
+		return choices?.map((choice) => `${typedName}=${choice}`) ?? null;
+	}
+
 	const [command] = await loadCommands(words.find((word) => COMMAND_NAMES.includes(word)) ?? "run");
 	// Bash splits --name=value into three words.
 	const previous = words.slice(0, -1).findLast((word) => word !== "=") ?? "";

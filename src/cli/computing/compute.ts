@@ -79,7 +79,11 @@ function withExponent(yargs: Argv) {
 
 const TEST_OPTIONS = {
 	...optionGroup("Test:", {
-		type: { help: "ll (Lucas-Lehmer) or prp (probable prime, base 3)", fallback: "ll", read: parseKind },
+		type: {
+			help: "ll (Lucas-Lehmer) or prp (probable prime, base 3)",
+			fallback: "ll",
+			read: Object.assign(parseKind, { choices: ["ll", "prp"] }),
+		},
 		iterations: { help: "stop after this many squarings and print the residue", read: integer(1, 1e15 - 1) },
 		kernel: SHARED_OPTIONS.kernel,
 		nice: SHARED_OPTIONS.nice,

@@ -12,7 +12,8 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 function runWith(imitation: string, args: readonly string[]) {
-	return bed.run(args, { program: [process.execPath, ...preloadArgs(imitation), `${ROOT}bin/gimps-node.js`] });
+	const program = [process.execPath, ...preloadArgs(imitation), `${ROOT}bin/gimps-node.js`];
+	return bed.run(args, { program, cwd: bed.folder() });
 }
 
 const BUN = `
@@ -42,7 +43,8 @@ const PLUG_AND_PLAY = `
 test("a test is saved through the file handles of Yarn's Plug'n'Play", async () => {
 	const preload = join(bed.folder(), "pnp.cjs");
 	writeFileSync(preload, PLUG_AND_PLAY);
-	const command = bed.run(["test", "9689"], { env: { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` } });
+	const env = { NODE_OPTIONS: `--require ${JSON.stringify(preload)}` };
+	const command = bed.run(["test", "9689", "--nice", "0"], { env, cwd: bed.folder() });
 
 	expect((await command.ended).code).toBe(0);
 	expect(command.stderr).not.toContain("died");
@@ -72,6 +74,8 @@ test.for([
 	["sta", "status"],
 	["test --kernel ", "auto"],
 	["--search sh", "shared"],
+	["test --kernel=au", "--kernel=auto"],
+	["test 61 --type ", "prp"],
 	["--config ", "node.json"],
 ])("fish completes 'gimps-node %s'", skipFor(hasFish ? undefined : "needs fish"), ([typed, choice]) => {
 	const cwd = bed.folder();
