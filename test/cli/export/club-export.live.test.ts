@@ -157,6 +157,37 @@ test("a repeated export marks a proof that was fetched again, but only if the fi
 	expect(takeMarkers(), "after their upload").toEqual(present);
 });
 
+test("an export that fails halfway releases only the proofs whose results it has written, and says so", async () => {
+	const [annaDir, danDir] = [bed.folder(), bed.folder()];
+	const range = ["--from", "9700", "--to", "9750", "--prove-above", "0"];
+	const dan = await startNode([...range, "--data-dir", danDir, "--workers", "1"]);
+	await dan.logged("range settled");
+	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
+	const ofAnna = join(annaDir, `node-${anna.port}`, "proofs");
+	const ofDan = join(danDir, `node-${dan.port}`, "proofs");
+	await anna.logged("range settled");
+	await expect.poll(() => proofsIn(ofAnna)).toEqual(proofsIn(ofDan));
+	await Promise.all([dan.end("SIGTERM"), anna.end("SIGTERM")]);
+
+	const markersIn = (folder: string): string[] => readdirSync(folder).filter((name) => name.endsWith(".exported"));
+	const failToExport = async (dataDir: string, ...args: readonly string[]): Promise<string> => {
+		const out = bed.folder();
+		// A folder in its place keeps the last of the three proofs from being copied, whatever its power.
+		for (let power = 1; power <= 12; power++) mkdirSync(join(out, "proof", `9749-${power}.proof`), { recursive: true });
+		const { code, stderr } = await runGimpsNode(["results", "--export", out, ...args], { dataDir });
+		expect(code, stderr).toBe(1);
+		return stderr;
+	};
+
+	// A node's own results are written together, after their proofs.
+	expect(await failToExport(danDir)).not.toContain("until it is uploaded");
+	expect(markersIn(ofDan)).toEqual([]);
+
+	// Those of other members are written one by one.
+	expect(await failToExport(annaDir, "--all")).toContain("until it is uploaded");
+	expect(markersIn(ofAnna)).toHaveLength(2);
+});
+
 test("only what is verified is exported, each result once, and never under a wrong name", async () => {
 	const [dataDir, out] = [bed.folder(), bed.folder()];
 	const node = join(dataDir, "node-5001");
