@@ -191,6 +191,29 @@ test("a club's full relay only passes proofs on and says so once, but still fetc
 	expect(events).toEqual(["proof-disk-full"]);
 });
 
+test("a club's relay is not full of a proof that the club has exported, and that it has fetched again", async () => {
+	const events: string[] = [];
+	const exported = new Set<string>();
+	const feed = (input: Input): void => {
+		if (input.type !== "proofs-stored") inputs.push(input);
+		else for (const hash of input.stored.unexported!.intersection(exported)) files.markExported(hash);
+	};
+	const options = { workers: 0, club: { keyOf: () => undefined }, emit: (name: string) => events.push(name), feed };
+	const files = open({}, 1.5 * CONTENT.length, options);
+
+	exported.add(
+		createHash("sha256")
+			.update(Buffer.from(CONTENT).fill(1, CONTENT.length - 1))
+			.digest("base64url"),
+	);
+	await receive(files, undefined, 1);
+	await files.list();
+	expect(events).toEqual([]);
+
+	await receive(files, undefined, 2);
+	expect(events).toEqual(["proof-disk-full"]);
+});
+
 test("a club's relay on a full disk advises more disk space", skipFor(skipReason), async () => {
 	const disk = await SmallDisk.open(folder, 256);
 	onTestFinished(() => disk.close());
