@@ -7,6 +7,7 @@ import { afterAll, expect, test } from "vitest";
 import { guarded, readRespond } from "../../src/respond/respond-file.ts";
 import { violationsOf } from "../../src/teaching/exercise/expectations.ts";
 import { REQUIRED_RULES } from "../../src/teaching/exercise/rules.ts";
+import { adviceOf } from "../../src/teaching/grading/advice.ts";
 import { readSubmissionFile } from "../../src/teaching/grading/disk-submissions.ts";
 import { Grader } from "../../src/teaching/grading/grader.ts";
 import type { Message } from "../../src/protocol/respond.ts";
@@ -80,4 +81,11 @@ test.each(solutionsIn("correct"))("%s scores 8 of 8, and shows nothing in red", 
 test.each(solutionsIn("wrong"))("%s costs the rules in its name", async (name, file) => {
 	const { lost, title } = await grade(file);
 	expect(lost.join("+"), title).toBe(name.split("--")[0]);
+});
+
+test("a finished solution is shown what the checker's call printed only together with that call", async () => {
+	const [, file] = solutionsIn("correct").find(([name]) => name === "logs-to-stderr.py")!;
+	const { details, hints } = adviceOf(await grade(file));
+	expect(details.map(({ label }) => label)).not.toContain("Printed");
+	expect(hints[0]).toMatch(/^Call: [^]*\nPrinted: .*PRIME from 5002/);
 });

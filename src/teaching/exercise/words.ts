@@ -35,9 +35,13 @@ export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: M
 }
 
 /** Describes what a call did, in words that complete "Your function ...". */
-export function describeActions({ actions, wrongValues, error }: CallRecord): string {
+export function describeActions({ actions, refused, wrongValues, error }: CallRecord): string {
 	if (error !== null) return "failed";
-	const alive = new Set(actions.flatMap((action) => (action.do === "hear" ? action.peer : [])));
+
+	const isRefused = (action: unknown): boolean => refused.some((each) => each.action === action);
+	const heard = actions.filter((action) => action.do === "hear");
+	const alive = new Set(heard.flatMap((action) => (isRefused(action) ? [] : action.peer)));
+	const unmarked = new Set(heard.filter(isRefused).map(({ peer }) => peer));
 	const wrongParts = new Set<string>();
 	for (const wrong of wrongValues) {
 		if (wrong.kind === "msg_id") wrongParts.add(`gave the copy msg_id ${wrong.value}`);
@@ -49,14 +53,16 @@ export function describeActions({ actions, wrongValues, error }: CallRecord): st
 	const evicted = actions.flatMap((action) => (action.do === "evict" ? action.peer : []));
 	const recipients = new Map<string, number[]>();
 	const parts = alive.size > 0 ? [`marked ${namesOf([...alive])} as alive`] : [];
+	if (unmarked.size > 0) parts.push(`tried to mark ${namesOf([...unmarked])} as alive`);
 	for (const action of actions) {
 		if (action.do === "remember") parts.push("remembered the message");
 		if (action.do === "believe") parts.push(`accepted ${action.exponent} as found by ${nameOf(action.sender)}`);
 		if (action.do !== "send") continue;
-		const what = `a ${action.message.msg_type} with ttl ${action.message.ttl}`;
+		const verb = isRefused(action) ? "tried to send" : "sent";
+		const what = `${verb} a ${action.message.msg_type} with ttl ${action.message.ttl}`;
 		recipients.set(what, [...(recipients.get(what) ?? []), ...action.to]);
 	}
-	for (const [what, to] of recipients) parts.push(`sent ${what} to ${namesOf(to)}`);
+	for (const [what, to] of recipients) parts.push(`${what} to ${namesOf(to)}`);
 	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
 	return [...parts, ...wrongParts].join("; ") || "did nothing";
 }

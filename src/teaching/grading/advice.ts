@@ -24,17 +24,17 @@ export function adviceOf(report: Report): Advice {
 	const failsInHardMode = next?.routine !== undefined || report.title.startsWith("Hard mode");
 	if (isError || failsInHardMode) return { ...done, details: [status, ...details], hints };
 
-	const printed = details.filter(({ label }) => label === "Printed");
-	const rest = details.filter((detail) => !printed.includes(detail));
 	if (next === undefined) {
+		const printed = details.filter(({ label }) => label === "Printed");
+		const rest = details.filter((detail) => !printed.includes(detail));
 		const passesHardMode = HARD_RULES.every(({ id }) => statuses[id] === "holds");
 		const bonus = passesHardMode
 			? [{ ...status, label: "Bonus" }]
 			: rest.map(({ text }) => ({ label: "Optional", text }));
 		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
 	}
-	// Put the failing call for the bonus rule into the first hint. Shown up front, it would suggest that the student has
-	// not finished.
-	const call = rest.map(({ label, text }) => `${label}: ${text}`).join("\n");
-	return { ...done, details: [status, ...LATER_STEPS, ...printed], hints: [call, ...hints] };
+	// Put the failing call for the bonus rule, and what it printed, into the first hint. Shown up front, the call would
+	// suggest that the student has not finished.
+	const call = details.map(({ label, text }) => `${label}: ${text}`).join("\n");
+	return { ...done, details: [status, ...LATER_STEPS], hints: [call, ...hints] };
 }

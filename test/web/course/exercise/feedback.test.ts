@@ -121,11 +121,16 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"the node itself marked alive",
-		/^Next rule: The finder[^{]*Note: 5001 not marked as alive: it is neither the sender/,
+		/^Next rule: The finder[^{]*tried to mark 5001 Cole as alive[^{]*Note: 5001 not marked as alive: it is neither the sender/,
 		{
 			js: [["peer: message.msg_originator", "peer: state.id"]],
 			py: [["heard_from(msg_originator)", "heard_from(MY_PORT)"]],
 		},
+	],
+	[
+		"a PONG that cannot be sent",
+		/; tried to send a PONG with ttl -1 to 5002 Robinson[^]*Note: PONG not sent/,
+		{ js: [['msg_type: "PONG", ...you', 'msg_type: "PONG", ...you, ttl: -1']] },
 	],
 	[
 		"a smaller prime accepted",
