@@ -122,12 +122,12 @@ it("names and clone reports are understood", () => {
 	const id = 2 ** 52;
 	const labels = new Labels({ id, key: "own", name: "lab7" }, { keyOf: () => undefined, signedNameOf: () => "" });
 	const clones = new Clones(id, Date.now, () => {});
-	const exchange = new NameExchange({ id, usesLan: true, labels, clones });
-	exchange.opened({ link: 1, direction: "accepted", address: "", host: "10.7.0.1", loopback: false });
+	const wire = new NameExchange({ id, usesLan: true, labels, clones }).wrap({ opened() {}, received() {} });
+	wire.opened({ link: 1, direction: "accepted", address: "", host: "10.7.0.1", loopback: false });
 	for (const line of (old.read("names.jsonl") + old.read("clones.jsonl")).trim().split("\n")) {
 		const received = parseMessage(line);
 		if (received.kind !== "message") expect.unreachable(line);
-		exchange.received(1, received.message, line);
+		wire.received(1, received, line);
 	}
 	expect([labels.ofId(5_851_235_412_257_295), labels.ofId(5_263_895_042_883_585)]).toEqual(["lab1", "lab2"]);
 	expect(clones.hostsOf(id)).toEqual(["10.7.0.7", "10.7.0.8"]);
