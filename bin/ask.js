@@ -29,6 +29,7 @@ if (!existsSync(answersFile)) {
 		const { value = "" } = await lines.next();
 		return value.trim() || String(defaultAnswer);
 	};
+
 	const user = await ask("Your name on mersenne.org", "ANONYMOUS");
 	let workers = "";
 	while (!/^[1-9]\d*$/.test(workers)) workers = await ask("How many workers", defaultWorkers);

@@ -94,6 +94,7 @@ function fetchInto(folder, npmOptions) {
 	for (const name of fs.readdirSync(folder)) {
 		if (/^\d+$/.test(name) && !isRunning(Number(name))) remove(join(folder, name));
 	}
+
 	for (const pinned of pinnedNodes()) {
 		const reason =
 			NODE_MAJOR < MIN_NODE_MAJOR ? `too old for this program (it needs ${MIN_NODE_MAJOR})` : "out of date";
@@ -110,6 +111,7 @@ function fetchInto(folder, npmOptions) {
 			remove(tempFolder);
 		}
 	}
+
 	throw new Error(`npm has no Node build that runs on ${PLATFORM}`);
 }
 
@@ -154,6 +156,7 @@ function moveIntoPlace(tempFolder, folder) {
 		fs.renameSync(to, join(tempFolder, "replaced"));
 		fs.renameSync(from, to);
 	}
+
 	return node;
 }
 
@@ -165,6 +168,7 @@ export function installRuntime(folder, { version, integrity }, name, npmOptions)
 	const root = { name: "runtime", version, dependencies: { [name]: version } };
 	const packages = { "": root, [`node_modules/${name}`]: { version, integrity: integrity[name] } };
 	const lock = { name: "runtime", version, lockfileVersion: 3, requires: true, packages };
+
 	fs.mkdirSync(folder, { recursive: true });
 	fs.writeFileSync(join(folder, "package.json"), JSON.stringify(root));
 	fs.writeFileSync(join(folder, "package-lock.json"), JSON.stringify(lock));
@@ -191,6 +195,7 @@ export function npmCi(folder, options) {
 	);
 	const [command, ...args] = script ? [process.execPath, script] : ["npm"];
 	args.push("ci", "--prefix", folder, ...options, ...NPM_OVERRIDES);
+
 	// If npm started this process, its options are in the environment. Some of them, such as
 	// --global, must not apply to this command, and npm refuses allow-scripts from there.
 	const inherited =
@@ -208,9 +213,11 @@ export function runProgram(node, args) {
 	const child = spawn(node, [CLI, ...args], { stdio: ["inherit", "inherit", "inherit", "ipc"] });
 	const disconnect = () => child.connected && child.disconnect();
 	process.on("disconnect", disconnect);
+
 	for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", IS_WINDOWS ? "SIGBREAK" : "SIGUSR1"]) {
 		process.on(signal, () => (IS_WINDOWS ? disconnect() : child.kill(signal)));
 	}
+
 	child.on("error", (error) => fail(`cannot run ${node} (${error.code}): delete it, and start again`));
 	child.on("exit", (code, signal) => {
 		if (signal === null) process.exit(code);

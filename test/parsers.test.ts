@@ -49,6 +49,7 @@ async function expectValueOrOwnError(inputs: Iterable<string>, parse: (input: st
 			faults.push(`${String(error)}: ${JSON.stringify(input.slice(0, 300))}`);
 		}
 	}
+
 	expect(faults.slice(0, 3), `seed ${SEED}`).toEqual([]);
 	expect(accepted).toBeGreaterThan(0);
 }
@@ -170,6 +171,7 @@ it("our save is read or refused, even if its checksum is right", { tags: "quick"
 		`{"current":[90,0],"verified":[80,0],"final":[89,0],"checking":[1,0],"block":5,${fields}}\n${"\u0001".repeat(60)}`,
 	];
 	const inputs = [...mutations(samples, 3_000), ...["null", "1", "[]", "{}"].map((header) => `${header}\n`)];
+
 	const saveOf = (text: string): Buffer => {
 		const body = bytesOf(`gimps-node save 1\n${text}`);
 		return Buffer.concat([body, hash("sha256", body, "buffer")]);

@@ -27,12 +27,14 @@ export function linkNode() {
 	const { version } = runtime.probe("node", { ...process.env, PATH });
 	const link = join(BIN, runtime.IS_WINDOWS ? "node.exe" : "node");
 	fs.mkdirSync(BIN, { recursive: true });
+
 	if (runtime.IS_WINDOWS) {
 		// Provide an `exec` command, which cmd.exe lacks. Our npm scripts use it so that signals reach their command.
 		fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
 		// Remove the node.cmd that version 1.4.0 created instead of node.exe.
 		runtime.remove(join(BIN, "node.cmd"));
 	}
+
 	try {
 		if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
 		else if (runtime.probe(link).version !== runtime.probe(node).version) createLink(link);

@@ -22,9 +22,11 @@ export function arePackagesInstalled(root: string): boolean {
 	});
 	// If no optional package is installed, reinstall: the build tools' native binaries are optional packages.
 	if (!isComplete || !installed.values().some(({ optional }) => optional === true)) return false;
+
 	// Check for missing optional dependencies only if the lock file is newer than the installation. Otherwise a package
 	// that cannot be installed would trigger `npm ci` on every build.
 	if (statSync(record).mtimeMs >= statSync(lockFile).mtimeMs) return true;
+
 	return Object.keys(locked.get("")?.optionalDependencies ?? {})
 		.map((name) => `node_modules/${name}`)
 		.every((folder) => installed.has(folder) || !isForThisPlatform(locked.get(folder)!));

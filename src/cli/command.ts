@@ -43,9 +43,12 @@ export function defineCommand<Table extends Options, Args = object>(
 		addOptions(builder(yargs), options)
 			// Turn off line wrapping for a faster start, because yargs formats a command's help text even when it does not
 			// print it.
-			.middleware(() => void yargs.wrap(null))
+			.middleware(() => {
+				yargs.wrap(null);
+			})
 			.example(examples.slice(0, EXAMPLES_IN_HELP))
 			.epilogue(`For details, see docs/reference/commands.md#${name}`);
+
 	const addTo = (yargs: Argv, timerScale = 1): Argv => {
 		const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
 			handler({ ...readConfig(options, argv, process.env, {}, warn), timerScale }, argv);

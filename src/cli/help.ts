@@ -29,5 +29,6 @@ export async function overviewHelp(columns: number): Promise<string> {
 		}
 		sections.push(section);
 	}
+
 	return [...sections, CLOSING].join("\n");
 }

@@ -87,8 +87,10 @@ async function deliverTo(occupant: Occupant, request: LastingRequest, change: Ma
 		if (answer.isUnreached !== true || job === undefined) return answer;
 		situation = answer.lines.join("; ");
 	}
+
 	const refusal = setMarker(folder, change.marker, change.isSet);
 	if (refusal !== undefined) return refuse(`${situation}; ${refusal}`);
+
 	if (job !== undefined && lastJobIn(folder) === undefined) storeJob(folder, job);
 	return say(`${situation}; the next time it starts, it ${change.effect}`);
 }

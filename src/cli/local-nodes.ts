@@ -57,6 +57,7 @@ export async function select({ "data-dir": dataDir, given, dir = ".", node }: No
 		);
 		if (matches.length > 0) chosen = matches;
 	}
+
 	const hasWork = occupants.some(({ kind, number }) => kind === "work" && number === null);
 	return { ...choice, occupants, chosen, runningNodes: chosen.filter(isRunningNode), hasWork };
 }
@@ -70,12 +71,15 @@ export function describeNoNode(selection: Selection): string {
 	const nodes = occupants.filter(({ kind }) => kind === "node");
 	const closed = [dataDir, ...nodes.map(({ folder }) => folder)].find(isClosed);
 	if (closed !== undefined) return `${resolve(closed)} ${OTHER_USER}`;
+
 	const problem = `no node${node === null ? "" : ` ${node}`} is running in ${resolve(dataDir)}`;
 	const active = nodes.filter(({ state }) => state !== "stopped");
 	if (active.length > 0) return `${problem}, which has ${listOccupants(active)}`;
+
 	// The nodes of an assignment have temporary folders, so only their cluster's note is here.
 	const [cluster] = findClusters(selection);
 	if (cluster !== undefined) return describeCluster(cluster);
+
 	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
 	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
 	return `${problem} (--data-dir selects another folder${hint})`;
@@ -123,6 +127,7 @@ export function labelled(answer: Answer, name: string | undefined): Answer {
 export function textOfAnswers(selection: Selection, answers: readonly Answer[]): string {
 	const lines = answers.flatMap((answer) => answer.lines);
 	if (answers.some(({ isRefused }) => isRefused !== true)) return lines.map((line) => `${line}\n`).join("");
+
 	// The nodes of a cluster have no control channel, and take commands only through its dashboard.
 	const { runningNodes } = selection;
 	const lacksChannels = runningNodes.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
@@ -138,12 +143,15 @@ export async function ask(folder: string, request: Request, subject = `the node 
 	if (host === undefined && processStat(pid)?.isStopped === true) {
 		return fail(`is suspended: resume it with fg, or with kill -CONT ${pid}`);
 	}
+
 	if (!hasChannel(folder)) {
 		return fail("is not accepting commands: it is starting or stopping, part of a cluster, or an older release");
 	}
+
 	const [silence, answered] = [new AbortController(), new AbortController()];
 	const { signal } = answered;
 	if (host !== undefined) void isSilent(folder, { signal }).then((isGone) => isGone && silence.abort());
+
 	try {
 		const answer = await askNode(folder, request, silence.signal);
 		if (answer !== null) return answer;

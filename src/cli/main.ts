@@ -100,9 +100,11 @@ try {
 	else await parser.parseAsync();
 } catch (error) {
 	if (!(error instanceof Error)) throw error;
+
 	const isUsageError = error instanceof UsageError || error.name === "YError";
 	const isFileError = "syscall" in error && "path" in error;
 	if (!(isUsageError || isFileError || error instanceof UserError)) throw error;
+
 	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)
 		.replaceAll(/\p{Cc}+/gu, " ")
@@ -132,8 +134,10 @@ async function prepareCompletion(): Promise<void> {
 	const { valueChoices, withDefaultCommand } = await import("./completion.ts");
 	const words = withDefaultCommand(args.splice(2));
 	args.push(...words);
+
 	const choices = await valueChoices(words);
 	if (choices === null) return;
+
 	process.stdout.write(choices.map((choice) => `${choice}\n`).join(""));
 	process.exit();
 }
@@ -209,6 +213,7 @@ function checkArguments(argv: Parsed["argv"]): void {
 	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0]))) {
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
 	}
+
 	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these values are parsed
 	// again.
 	for (const arg of args) {
@@ -217,6 +222,7 @@ function checkArguments(argv: Parsed["argv"]): void {
 			argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
 		}
 	}
+
 	const ignored = ignoredVariables(process.env, [...optionNames, ...nodeOptionNames]);
 	if (ignored.length > 0) {
 		process.stderr.write(`ignored environment variables that are not options: ${ignored.join(", ")}\n`);
@@ -229,6 +235,7 @@ function checkArguments(argv: Parsed["argv"]): void {
  */
 function describeUnknownName(): string | undefined {
 	if (!parser.parsed) return undefined;
+
 	const { argv, aliases } = parser.parsed;
 	const command = argv._[0]?.toString();
 	const splitList = describeSplitList(argv._.map(String));
@@ -237,11 +244,14 @@ function describeUnknownName(): string | undefined {
 		if (STOP_WORDS.includes(command)) return `unknown command ${command}: ${describeStopping()}`;
 		return `unknown command ${command}${didYouMean(closestMatch(command, ALL_COMMANDS))}`;
 	}
+
 	const known = Object.keys(aliases);
 	const option = Object.keys(argv).find((name) => !["_", "$0", "--", ...known].includes(name));
 	if (option === undefined) return undefined;
+
 	const meansNode = ["port", "id"].includes(option) && known.includes("node");
 	if (meansNode) return `unknown option --${option}${didYouMean("--node")}`;
+
 	// If no option has a similar spelling, match by suffix, which suggests --base-port for `cluster --port`.
 	const suggestion = closestMatch(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
 	return `unknown option ${withDashes(option)}${didYouMean(suggestion && withDashes(suggestion))}`;
@@ -256,11 +266,13 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 	for (const [index, option] of words.entries()) {
 		if (!takesValue(option)) continue;
 		const rest = words.slice(index + 2);
+
 		// A command's own argument, such as the file of `join`, may have consumed a part and left its real value over.
 		const continues = (word: string, at: number): boolean =>
 			word.startsWith(",") ||
 			(words[index + 1 + at]!.endsWith(",") && !word.startsWith("-")) ||
 			(option === "--hours" && /^[\d:]+-[\d:]+(,|$)/.test(word));
+
 		const isUnused = (word: string): boolean => leftOver.includes(word);
 		const continuation = takeWhile(rest, continues);
 		const extra = continuation.every(isUnused) ? takeWhile(rest, isUnused) : continuation;
@@ -269,9 +281,11 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 		if (parts.length < 2) continue;
 		if (option === "--hours") return `--hours: a schedule with spaces needs quotes: write --hours "${parts.join(" ")}"`;
 		if (!isList) continue;
+
 		const list = parts.flatMap((part) => part.split(",")).filter((item) => item !== "");
 		return `${option}: unexpected space in the list "${parts.join(" ")}": write ${option} ${list.join(",")}`;
 	}
+
 	return undefined;
 }
 

@@ -9,11 +9,13 @@
 export function initialPeers(index: number, nodeCount: number, linksPerNode: number | null): number[] {
 	if (index === 0) return [];
 	if (linksPerNode === null) return [index - 1];
+
 	const peers = new Set([index - 1]);
 	// The last node connects to the first, closing the ring. The ring gives each node two links; the rest are chords
 	// (shortcuts across the ring).
 	if (index === nodeCount - 1 && linksPerNode > 1) peers.add(0);
 	const chordCount = Math.min(linksPerNode - 2, Math.floor(nodeCount / 2) - 1);
+
 	// A chord's span is the distance of its ends along the ring. Even nodes count it forwards and odd nodes backwards.
 	// Spans are odd, so in a ring of even size both ends of a chord choose each other. The first span is about 5/12 of
 	// the ring, which gives short paths for the 12 nodes of `npm start`.
@@ -23,5 +25,6 @@ export function initialPeers(index: number, nodeCount: number, linksPerNode: num
 		const otherEnd = (index + (index % 2 === 0 ? span : -span) + 2 * nodeCount) % nodeCount;
 		if (otherEnd < index) peers.add(otherEnd);
 	}
+
 	return [...peers];
 }

@@ -29,6 +29,7 @@ export function isWithinEditDistance(edits: number, a: string, b: string): boole
 	if (a === b) return true;
 	if (a[0] === b[0]) return isWithinEditDistance(edits, a.slice(1), b.slice(1));
 	if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
+
 	const matchesAfter = (skipA: number, skipB: number): boolean =>
 		isWithinEditDistance(edits - 1, a.slice(skipA), b.slice(skipB));
 	const isSwapped = a[0] === b[1] && a[1] === b[0];

@@ -16,5 +16,6 @@ function describeItem(value: unknown): string {
 	if (typeof value === "function") return "a function";
 	if (Array.isArray(value)) return "a list";
 	if (value instanceof Promise) return "a promise";
+
 	return typeof value === "object" && value !== null ? "an object" : String(value);
 }

@@ -54,6 +54,7 @@ export function memberNames(members: readonly Member[] = []): (key: string) => s
 		const key = fullKey.slice(0, 8);
 		const name = names.get(key) ?? "";
 		if (name === "") return `key ${key}`;
+
 		const form = skeleton(name);
 		const isAmbiguous = form === "" || counts.get(form)! > 1 || imitatesLabel(name);
 		return isAmbiguous ? `${name} (${key})` : name;

@@ -24,11 +24,13 @@ export function powerModulo(base: number, exponent: number, modulus: number): nu
 	while (shift > 0 && power < NO_REDUCTION_BELOW) {
 		power = power * power * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
 	}
+
 	while (shift > 0) {
 		const high = Math.floor(power / SPLIT);
 		const partial = centredRemainder(power * high, modulus, inverse) * SPLIT + power * (power - high * SPLIT);
 		power = centredRemainder(partial, modulus, inverse) * (((exponent >>> --shift) & 1) === 0 ? 1 : base);
 	}
+
 	const residue = centredRemainder(power, modulus, inverse);
 	return residue < 0 ? residue + modulus : residue;
 }

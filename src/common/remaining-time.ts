@@ -42,6 +42,7 @@ export class EstimateCheck {
 		const ratio = Math.max(estimate, SHORT_SECONDS) / Math.max(this.#series.end - now, SHORT_SECONDS);
 		const agrees = ratio <= MAX_RATIO && ratio >= 1 / MAX_RATIO;
 		if (!agrees) this.#series = { startedAt: now, end: now + estimate, count: 0 };
+
 		const hasLasted = ++this.#series.count >= MIN_ESTIMATES && now - this.#series.startedAt >= SETTLING_SECONDS;
 		this.isSettled = hasLasted || estimate <= SHORT_SECONDS;
 		return agrees;

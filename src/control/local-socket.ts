@@ -43,19 +43,24 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 		connections.add(socket);
 		socket.on("close", () => connections.delete(socket));
 		socket.unref().setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
+
 		const message: { secret?: unknown; request?: unknown; upgrade?: unknown } = Object(
 			await readLine(socket, MAX_REQUEST_LENGTH),
 		);
+
 		// Comparing hashes instead of secrets prevents timing attacks.
 		const isOwner = typeof message.secret === "string" && addressOf(message.secret) === address;
 		if (isOwner && message.upgrade === "http" && serveHttp !== undefined) {
 			await serveHttp(socket);
-			return void socket.write(`${JSON.stringify(UPGRADED)}\n`);
+			socket.write(`${JSON.stringify(UPGRADED)}\n`);
+			return;
 		}
+
 		const answer = isOwner ? await handle(message.request) : undefined;
 		if (answer === undefined) socket.destroy();
 		else socket.end(`${JSON.stringify(answer)}\n`);
 	};
+
 	const server = createServer((socket) => void serve(socket)).on("error", () => {});
 	server.maxConnections = MAX_CONNECTIONS;
 	attempt(() => {
@@ -64,6 +69,7 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 		server.listen({ path: address, exclusive: true }).unref();
 		writeFileSync(join(channel, secret + SUFFIX), "");
 	}, undefined);
+
 	return () => {
 		server.close();
 		for (const socket of connections) socket.destroy();
@@ -77,8 +83,10 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 export async function askBySocket(channel: string, request: unknown, signal: AbortSignal): Promise<unknown> {
 	const connection = await openSocket(channel, signal);
 	if (connection === undefined) return undefined;
+
 	const { socket, secret } = connection;
 	socket.write(`${JSON.stringify({ secret, request })}\n`);
+
 	const answer = await readLine(socket, Number.POSITIVE_INFINITY);
 	socket.destroy();
 	return answer;
@@ -88,11 +96,13 @@ export async function askBySocket(channel: string, request: unknown, signal: Abo
 export async function upgradeSocket(channel: string, signal: AbortSignal): Promise<Socket> {
 	const connection = await openSocket(channel, signal).catch(() => undefined);
 	if (connection === undefined) throw new Error("it is not running");
+
 	const { socket, secret } = connection;
 	// Include an empty request, so that an older node without HTTP upgrades answers with a refusal.
 	socket.write(`${JSON.stringify({ secret, request: {}, upgrade: "http" })}\n`);
 	const answer = await readLine(socket, MAX_REQUEST_LENGTH);
 	if (answer === UPGRADED) return socket;
+
 	socket.destroy();
 	throw new Error(answer === null ? "it closed the connection" : "it runs an older release: restart it with this one");
 }
@@ -120,8 +130,9 @@ function readLine(socket: Socket, maxLength: number): Promise<unknown> {
 		const pieces: Buffer[] = [];
 		const onData = (piece: Buffer): void => {
 			pieces.push(piece);
-			if (socket.bytesRead > maxLength) socket.destroy();
-			else if (piece.includes("\n")) {
+			if (socket.bytesRead > maxLength) {
+				socket.destroy();
+			} else if (piece.includes("\n")) {
 				socket.off("data", onData);
 				resolve(attempt((): unknown => JSON.parse(Buffer.concat(pieces).toString()), null));
 			}

@@ -34,7 +34,9 @@ export function setMarker(
 		if (isSet) {
 			makeFolder(folder);
 			writeFileSync(join(folder, marker), lines.map((line) => `${line}\n`).join(""), { flush: true });
-		} else rmSync(join(folder, marker), { force: true });
+		} else {
+			rmSync(join(folder, marker), { force: true });
+		}
 		syncFolderSync(folder);
 		return undefined;
 	} catch (error) {

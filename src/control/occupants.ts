@@ -70,8 +70,10 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 		const hasCrashed = host !== undefined && awaitsHeartbeats && (await isSilent(folder));
 		if (!hasCrashed && isInUse(folder)) return { ...stopped, state: host === undefined ? "here" : "elsewhere" };
 		if (job === undefined) return stopped;
+
 		const jobs = await (queue ??= queuedJobs());
 		if (jobs === undefined) return { ...stopped, mayBeQueued: true };
+
 		return jobs.some((queued) => continues(queued, job)) ? { ...stopped, state: "queued" } : stopped;
 	};
 	return Promise.all([...findNodes(place), ...workIn(dir)].filter(only).map(locate));
@@ -90,6 +92,7 @@ export async function findUnstartedJobs(
 	const started = new Set(
 		occupants.filter((each) => each.job !== undefined || isRunning(each)).map(({ name }) => name),
 	);
+
 	const dir = attempt(() => realpathSync(dirname(dataDir)), undefined);
 	const unstarted: Occupant[] = [];
 	const unplaced: Job[] = [];
@@ -103,6 +106,7 @@ export async function findUnstartedJobs(
 			unstarted.push({ ...found, state: "queued", host: undefined, job, mayBeQueued: false });
 		}
 	}
+
 	return { unstarted, unplaced };
 }
 
@@ -139,6 +143,7 @@ export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant)
 export function findNodes(choice: DataDirChoice): Found[] {
 	const hostFolder = findHostFolder(choice);
 	if (hostFolder === undefined) return nodesIn(choice["data-dir"]);
+
 	const own = nodesIn(hostFolder);
 	const isOfOtherMachine = (folder: string): boolean =>
 		lastJobIn(folder) === undefined && (hasOtherOwner(folder) || remoteHolder(folder) !== undefined);

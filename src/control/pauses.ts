@@ -71,17 +71,21 @@ export function createPauses(
 
 	const findReason = (): string | undefined => {
 		if (isUserPause) return `until ${resumedBy}`;
+
 		if (hours !== null) {
 			const { weekday, time } = machine.clock();
 			const start = nextStart(hours, weekday, time);
 			if (start !== undefined) return `until ${start}; this machine's clock says ${time}`;
 		}
+
 		const ourLoad = reason === undefined ? ownLoad() : 0;
 		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) {
 			return `other programs cause a load above ${busyLoad}`;
 		}
+
 		const program = machine.firstRunning(programs);
 		if (program !== undefined) return `${program} is running`;
+
 		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;
 	};
 	const save = async (): Promise<void> => {
@@ -97,10 +101,12 @@ export function createPauses(
 		isUserPause = isPauseWanted();
 		const previous = reason;
 		reason = findReason();
+
 		if (reason !== undefined && previous === undefined) {
 			log(`pausing: ${reason}`);
 			void save();
 		}
+
 		if (reason === undefined && previous !== undefined) {
 			log("continuing");
 			onResume?.();
@@ -134,11 +140,13 @@ export function createPauses(
 			check();
 			if (reason === undefined) return `${wasPaused ? "continues" : "was not paused"}${caveat}`;
 			if (command === "resume") return `is still paused by one of its options: ${reason}`;
+
 			const outcome = await Promise.race([
 				saving.then((failure) => `has paused${failure === undefined ? "" : `, but could not save (${failure})`}`),
 				sleep(SAVE_WAIT_MS, "will pause once its tests are saved", { ref: false }),
 			]);
 			if (refusal !== undefined) return `${outcome}${caveat}`;
+
 			return `${outcome}; it stays paused, even after a restart, until gimps-node resume`;
 		},
 		/** Starts or ends the user's pause. */
@@ -148,6 +156,7 @@ export function createPauses(
 			// must start unpaused.
 			const isForThisJob = isPausing && slurmJob() !== undefined;
 			if (isForThisJob) unstoredRequest = true;
+
 			const refusal = isForThisJob ? undefined : storeRequest(isPausing);
 			if (refusal !== undefined) log(`cannot save the pause state: ${refusal}`);
 			check();

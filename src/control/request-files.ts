@@ -38,6 +38,7 @@ export async function askByFile(channel: string, request: unknown, signal: Abort
 	const id = randomUUID();
 	const path = join(channel, id);
 	put(`${path}.request`, request);
+
 	for (let waitMs = FIRST_POLL_MS; !signal.aborted; waitMs = Math.min(1.5 * waitMs, MAX_POLL_MS)) {
 		await sleep(waitMs);
 		// List the folder instead of opening the answer file, because NFS caches failed lookups.
@@ -45,6 +46,7 @@ export async function askByFile(channel: string, request: unknown, signal: Abort
 		if (names === undefined) break;
 		if (names.includes(`${id}.answer`)) return take(`${path}.answer`);
 	}
+
 	rmSync(`${path}.request`, { force: true });
 	return null;
 }

@@ -39,6 +39,7 @@ export async function copySharedLists(
 ): Promise<void> {
 	const [shared, own] = [sharedFolderOf(choice), findHostFolder(choice)];
 	if (shared === undefined || own === undefined || !KnownStore.existsIn(shared)) return;
+
 	for (let tries = 1; ; tries++) {
 		try {
 			return await copyLists(shared, own);
@@ -56,19 +57,24 @@ export async function copySharedLists(
 async function copyLists(shared: string, own: string): Promise<void> {
 	const stamp = stampOf(shared);
 	if (KnownStore.existsIn(own) && attempt(() => readTextSync(join(own, STAMP_FILE)), "") === stamp) return;
+
 	using lock = openSqlite(join(own, LOCK_FILE));
 	lock.exec("PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE");
+
 	using cleanup = new DisposableStack();
 	const temporary = mkdtempSync(join(own, "known-copy-"));
 	const remove = (): void => attempt(() => rmSync(temporary, { recursive: true, force: true }), undefined);
 	cleanup.defer(atExit(remove));
 	cleanup.defer(remove);
+
 	for (const file of DATABASE_FILES) {
 		attempt(() => copyFileSync(join(shared, file), join(temporary, file)), undefined, isMissingFile);
 	}
+
 	if (stampOf(shared) !== stamp) throw new Error("another machine is changing them");
 	const source = cleanup.adopt(new KnownStore(temporary), (store) => store.close());
 	const target = cleanup.adopt(new KnownStore(own), (store) => store.close());
+
 	// The files also change when a node notes what it has published, which is no reason to import them again.
 	const latest = source.imports().at(-1);
 	if (latest !== undefined) {

@@ -40,6 +40,7 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 		const done = new TestFolder(exponent, programFolder(path, exponent)).read()?.done ?? 0;
 		shares.set(exponent, Math.max(done, shares.get(exponent) ?? 0));
 	}
+
 	const tests = new Map<number, number>();
 	// A test that is still in its search for factors has files, but no share.
 	for (const exponent of begunExponents(path)) {
@@ -47,6 +48,7 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 		const done = shares.get(exponent) ?? 0;
 		if (done < 1 || isRunning(occupant) || !(await isFinished(path, exponent))) tests.set(exponent, done);
 	}
+
 	return { ...occupant, tests };
 }
 

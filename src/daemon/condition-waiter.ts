@@ -74,12 +74,15 @@ export class ConditionWaiter {
 				wait.since = null;
 				continue;
 			}
+
 			wait.since ??= { at: performance.now(), isStored: this.#driver.checkpoint() };
 			const hasLasted = performance.now() - wait.since.at >= wait.durationMs;
 			if (!hasLasted || !wait.since.isStored() || this.#driver.isStorageFailing) continue;
+
 			this.#waits.delete(wait);
 			wait.resolve();
 		}
+
 		this.check();
 	}
 }

@@ -48,6 +48,7 @@ export function runNode(
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);
+
 	const recent = new RecentEvents(dependencies.events);
 	const { emit } = dependencies.events;
 	let loss: Error | undefined;
@@ -68,6 +69,7 @@ export function runNode(
 			stop("requested");
 		},
 	};
+
 	let daemon: Daemon;
 	const start = async (how: typeof startDaemon): Promise<Daemon> =>
 		(daemon = await how(config, { ...dependencies, recent, lease, respond: await respond, signal: stopping.signal }));
@@ -78,21 +80,26 @@ export function runNode(
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
 		await started;
+
 		for (;;) {
 			if (config["exit-when-done"]) {
 				void daemon.done().then(() => stop("done"));
 				void daemon.gaveUp().then(() => stop("gave-up"));
 			}
+
 			const left = daemon.left();
 			if (!config["stay-after-leave"]) void left.then(() => stop("requested"));
+
 			const reason = await Promise.race([stopRequested, daemon.keySpent(), remount.promise]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;
 			if (stopping.signal.aborted) return stopRequested;
+
 			remount = Promise.withResolvers();
 			await (starting = start(restartDaemon));
 		}
 	};
+
 	const stopped = supervise()
 		.catch((error: unknown) => {
 			// A stop request that interrupts the wait for the data folder's lock is not an error.
@@ -108,7 +115,9 @@ export function runNode(
 		stopped,
 		status: () => daemon.status(),
 		addresses: () => daemon.addresses,
-		whenStarted: (action) => void starting.then(action, () => {}),
+		whenStarted: (action) => {
+			starting.then(action, () => {});
+		},
 		stop: () => stop("requested"),
 	};
 }

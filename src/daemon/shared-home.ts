@@ -35,26 +35,32 @@ export async function startInOwnFolder<T>(config: NodeConfig, start: (config: No
 		const chosen = { ...config, "data-dir": dataDir };
 		const isInHostFolder = shared !== undefined && dataDir !== shared;
 		if (isInHostFolder && !attempt(() => hasIdentity(nodeFolder(chosen)), true)) await checkPorts(chosen);
+
 		const started = await start(chosen);
 		if (isInHostFolder) noteMachine(dataDir);
 		else if (shared !== undefined && config.lan) noteMachine(nodeFolder(chosen));
 		return started;
 	};
+
 	const folder = nodeFolder(config);
 	const dataDir = dataDirOfNode(config, basename(folder));
 	const hostFolder = findHostFolder(config);
 	// A job must not move, because its next run may be on another host.
 	const mayMove = config.lan || (hostFolder !== undefined && typeof config.job !== "number");
 	if (dataDir !== shared || !mayMove) return startIn(dataDir);
+
 	const ownFolder = hostFolder ?? join(shared, hostFolderName());
 	if (hasOtherOwner(folder)) return startIn(ownFolder);
+
 	try {
 		return await startIn(shared);
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
+
 		await waitUntil(() => lockHolder(folder) !== 0, HOLDER_WAIT_SECONDS);
 		const holder = remoteHolder(folder)?.host ?? "";
 		if (!isOtherHost(holder)) throw error;
+
 		const started = await startIn(ownFolder);
 		noteOwner(folder, holder);
 		return started;

@@ -36,7 +36,9 @@ export class DamagedStateError extends Error {
 export function checksumOf(text: string, bytes?: Uint8Array): number {
 	let sum = FNV_OFFSET;
 	for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), FNV_PRIME);
-	if (bytes !== undefined) for (let i = 0; i < bytes.length; i++) sum = Math.imul(sum ^ bytes[i]!, FNV_PRIME);
+	if (bytes !== undefined) {
+		for (let i = 0; i < bytes.length; i++) sum = Math.imul(sum ^ bytes[i]!, FNV_PRIME);
+	}
 	return sum >>> 0;
 }
 

@@ -176,6 +176,7 @@ async function measureAll(divisions: readonly Division[], request: Request): Pro
 		if (rate === 0 || isMachineBusy) return undefined;
 		rates.unshift(rate);
 	}
+
 	return rates;
 }
 
@@ -222,9 +223,11 @@ async function measure(
 		const at = performance.now() / 1_000;
 		latest.set(worker, { iteration, at });
 		if (latest.size < workers || signal.aborted) return;
+
 		start ??= snapshot(at);
 		const windowEnd = start.at + WINDOW_SECONDS;
 		if ([...latest.values()].some((report) => report.at < windowEnd)) return;
+
 		result = speedBetween(start, snapshot(at), threads);
 		stop.abort();
 	};
@@ -254,5 +257,6 @@ function speedBetween(start: Snapshot, end: Snapshot, threadsPerWorker: number):
 		rate += (last.iteration - first.iteration) / seconds;
 		threadSeconds += threadsPerWorker * seconds;
 	}
+
 	return { rate, cpuShare: (end.cpuSeconds - start.cpuSeconds) / threadSeconds };
 }

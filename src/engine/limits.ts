@@ -105,6 +105,7 @@ export function problemWithFactors(exponent: number, knownFactors: readonly stri
 	if (numberName(exponent, knownFactors).length > MAX_NUMBER_NAME_LENGTH) {
 		return `its factors are longer than the ${MAX_NUMBER_NAME_LENGTH} characters allowed in a proof header`;
 	}
+
 	const divides = (divisor: bigint): boolean => powerOfTwo(exponent, divisor) === 1n;
 	let product = 1n;
 	for (const factor of knownFactors) {
@@ -112,6 +113,7 @@ export function problemWithFactors(exponent: number, knownFactors: readonly stri
 		product *= BigInt(factor);
 		if (!divides(product)) return `the factor ${factor} repeats an earlier one`;
 	}
+
 	return product.toString(2).length === exponent ? `M${exponent} has no other factors` : undefined;
 }
 

@@ -67,6 +67,7 @@ export function unfinishedTests(folder: string): number[] {
 export function prime95Runs(folder: string, exponents: ReadonlySet<number>): (SavedRun & { finalShift: number })[] {
 	return savesIn(folder).flatMap(({ name, file }) => {
 		if (!name.startsWith("p") || !exponents.has(exponentOfPrime95(file)!)) return [];
+
 		try {
 			const { state, iterations } = decodePrime95Save(file);
 			const { exponent, kind, current } = state;
@@ -106,13 +107,16 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 			log(`${name}: Prime95's unfinished test of M${exponent} cannot be continued here: ${error.message}`);
 		}
 	}
+
 	if (furthest === undefined) return;
 	const { name, save } = furthest;
 	const { iteration, shift } = save.state.current;
 	if (hasResultWithShift(shiftAfter(shift, save.iterations - iteration, exponent))) return;
+
 	if (test.needsProof === true) await assertProofSurvives(folder, name, save);
 	const residues = await copyResidues(options, name, save);
 	await saveStoreFor(dataDir, saveName(exponent, kind), log)?.write(save);
+
 	const proof = residues > 0 ? `, with ${residues} residues for its proof` : "";
 	log(
 		`M${exponent}: resuming where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`,
@@ -124,13 +128,16 @@ async function assertProofSurvives(folder: string, name: string, save: Prime95Sa
 	const { exponent, current } = save.state;
 	const { power, parts, version } = save.proof;
 	if (power === 0) return;
+
 	const choices = `finish the test with Prime95, delete ${stemOf(name)} and ${stemOf(name)}.* to start it again, or continue it without a proof with --proof-power 0`;
 	if (parts !== 1 || version !== PROOF_VERSION) {
 		const form = parts === 1 ? `of version ${version}` : `in ${parts} parts (${power}x${parts})`;
 		throw new EngineError(`Prime95 started a proof ${form}, which only Prime95 can complete: ${choices}`);
 	}
+
 	const missing = new Set(proofPoints(exponent, Math.min(power, MIN_ACCEPTED_POWER)));
 	for await (const { point } of storedResidues(folder, name, save)) missing.delete(point);
+
 	if (missing.values().some((point) => point < current.iteration)) {
 		throw new EngineError(
 			`${stemOf(name)}.residues, which its proof needs, is missing or damaged: copy it here from Prime95's ProofResiduesDir, ${choices}`,
@@ -153,6 +160,7 @@ async function copyResidues({ folder, dataDir, log }: ImportOptions, name: strin
 		store.add(point, residue);
 		count++;
 	}
+
 	await store.flush();
 	return count;
 }
@@ -170,6 +178,7 @@ async function* storedResidues(
 	const power = usablePower(save);
 	await using file = await open(join(folder, `${stemOf(name)}.residues`), "r").catch(() => undefined);
 	if (file === undefined || power === 0) return;
+
 	const length = MD5_BYTES + Math.ceil(exponent / 8);
 	for (const [i, point] of proofPoints(exponent, power).entries()) {
 		if (point > current.iteration) return;

@@ -58,6 +58,7 @@ interface ProofPlan {
 export async function planProof(request: PlanRequest, freeBytesOf = freeDiskBytes): Promise<ProofPlan> {
 	const { dataDir, wanted, maxBytes, patience } = request;
 	if (patience === undefined || wanted === 0 || maxBytes === 0) return planNow(request, freeBytesOf);
+
 	const { signal, onWait } = patience;
 	const measureDisk = (): Promise<number> => freeBytesOf(dataDir).finally(() => checkFences(dataDir));
 	for (let isFirstLook = true; ; isFirstLook = false) {
@@ -72,6 +73,7 @@ async function planNow(request: PlanRequest, freeBytesOf: typeof freeDiskBytes):
 	const { dataDir, exponent, workers, wanted, maxBytes } = request;
 	const { unplanned, ownPart, isShared } = await freeSpace(dataDir, freeBytesOf);
 	const share = await proofSpace(request, () => Promise.resolve(ownPart));
+
 	// Keep a test's earlier reservation while it still fits on the disk, so that jobs started later don't lower its proof
 	// power.
 	const earlier = readPlans(dataDir).find((plan) => plan.exponent === exponent);
@@ -93,6 +95,7 @@ async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
 	const { plans, newcomers } = await otherJobs(dataDir);
 	let unplanned = await freeBytesOf(dataDir);
 	for (const plan of plans) unplanned -= await bytesToCome(plan.dataDir, plan);
+
 	const held = newcomers === 0 ? 0 : await bytesIn(await residueFolders(dataDir));
 	const ownPart = Math.max(0, (unplanned + held) / (1 + newcomers) - held);
 	return { unplanned, ownPart, isShared: plans.length + newcomers > 0 };
@@ -125,6 +128,7 @@ export async function proofSpace(
 	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - reservedForSaves;
 	const folders = await residueFolders(dataDir);
 	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
+
 	// Assume that the most recently written residue folders belong to the other workers' running tests, and the rest to
 	// stopped tests.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);

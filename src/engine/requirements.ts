@@ -20,6 +20,7 @@ interface Place {
 /** Returns a warning about too little memory or disk space, or undefined if this machine has enough. */
 export async function describeShortage(exponent: number, { dataDir, workers }: Place): Promise<string | undefined> {
 	if (exponent < MIN_CHECKED_EXPONENT) return undefined;
+
 	const problems: string[] = [];
 	const neededMemory = PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent;
 	const memory = memoryBytes();
@@ -28,6 +29,7 @@ export async function describeShortage(exponent: number, { dataDir, workers }: P
 		const remedy = fitting > 0 ? `lower --workers to ${fitting}` : "add memory, or choose smaller exponents";
 		problems.push(`a worker needs up to ${mib(neededMemory)} of memory, but there is only ${mib(memory)}: ${remedy}`);
 	}
+
 	const neededDisk = bytesOfSaves(exponent);
 	const disk = dataDir === null ? Infinity : await freeDiskBytes(dataDir).catch(() => Infinity);
 	if (neededDisk > disk) {
@@ -36,6 +38,7 @@ export async function describeShortage(exponent: number, { dataDir, workers }: P
 		);
 	}
 	if (problems.length === 0) return undefined;
+
 	// Uses a typical machine's speed, because a benchmark would need the memory that may be missing.
 	const days = Number((new CostModel().testSeconds(exponent) / DAY_SECONDS).toPrecision(2));
 	return `M${exponent}: ${problems.join("; ")}; a whole test takes about ${days} days on one typical core`;

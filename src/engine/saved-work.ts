@@ -56,5 +56,6 @@ export async function savedRuns(dataDir: string): Promise<SavedRun[]> {
 		const summary = (await read(`${run}.save`)) ?? (await read(`${run}.previous.save`));
 		if (summary !== undefined) runs.push(summary);
 	}
+
 	return runs.toSorted((a, b) => a.exponent - b.exponent || b.done - a.done);
 }

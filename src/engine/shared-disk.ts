@@ -37,17 +37,20 @@ export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 	for (const other of await foldersBeside(dataDir)) {
 		const folder = await stat(other).catch(() => undefined);
 		if (folder === undefined || folder.dev !== own?.dev) continue;
+
 		const file = await stat(join(other, PLANS_FILE)).catch(() => undefined);
 		if (file === undefined) {
 			if (isRecent(folder.birthtimeMs)) justStarted++;
 			continue;
 		}
+
 		planned++;
 		const saves = await namesIn(testsFolder(other));
 		const isUnfinished = ({ exponent }: Plan): boolean =>
 			isRecent(file.mtimeMs) || saves.some((name) => name.startsWith(`M${exponent}-`));
 		for (const plan of readPlans(other).filter(isUnfinished)) plans.push({ ...plan, dataDir: other });
 	}
+
 	const stillQueued = (slurmJob()?.jobsInArray ?? 1) - 1 - planned;
 	return { plans, newcomers: Math.max(justStarted, stillQueued) };
 }

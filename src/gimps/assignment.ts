@@ -130,6 +130,7 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 			? new Refusal(`it is longer than ${MAX_LINE_LENGTH} characters`)
 			: undefined;
 	}
+
 	const text = line.normalize("NFKC").replace(DASHES, "-");
 	if (!NOT_A_COMMENT.test(text)) {
 		const keyword = LINE.exec(text.replace(/^[\s"']+/, ""))?.[2]?.toLowerCase() ?? "";
@@ -137,8 +138,10 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 			? new Unsupported("it is indented or in quotes, so GIMPS's programs treat it as a comment")
 			: undefined;
 	}
+
 	const [, prefix, keyword, rest] = LINE.exec(text.trim()) ?? [];
 	if (keyword === undefined || rest === undefined) return new Unsupported("it is not an assignment");
+
 	try {
 		const parts = { ...splitFields(rest), bounds: prefix === undefined ? undefined : parseBoundsPrefix(prefix) };
 		const parse = PARSERS.get(keyword.toLowerCase());
@@ -217,6 +220,7 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {
 		throw new Unsupported(`only base 3 with residue type 1 or 5 is supported, not base ${base} with type ${type}`);
 	}
+
 	const testsSaved = parseNumber(saved, "tests saved");
 	const test: TestAssignment = {
 		type: "test",
@@ -231,6 +235,7 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	};
 	if (factorList === undefined) return test;
 	if (Number(type) === 1) throw new Unsupported("cofactor tests require residue type 5, not 1");
+
 	// Disable factoring before a cofactor test: it would only find the known factors again.
 	return { ...test, knownFactors: parseKnownFactors(factorList, test.exponent), tfBits: undefined, testsSaved: 0 };
 }
@@ -256,6 +261,7 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 	if (to !== undefined && (to > limits.MAX_FACTOR_BITS || limits.needsLargerK(exponent, to))) {
 		throw new Refusal(`factors of ${to} bits are too large for this program`);
 	}
+
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
 }
 
@@ -286,9 +292,11 @@ function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 	const [p, b1, b2 = "0", ...ignored] = reduceToExponent(fields);
 	refuseKnownFactors(fields);
 	for (const field of atMost(2, ignored)) parseNumber(field, "further fields");
+
 	const bound = { b1: parseBound("B1", b1, limits.MAX_B1), b2: parseBound("B2", b2, limits.MAX_B2) };
 	const reason = limits.problemWithBounds(bound);
 	if (reason !== undefined) throw new Refusal(reason);
+
 	return { type: "P-1", keyword: "Pminus1", aid, exponent: parseExponent(p), bound };
 }
 
@@ -368,8 +376,10 @@ function parseBoundsPrefix(text: string): Bounds | undefined {
 function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|"[^"]+$|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
 	while (fields.at(-1) === "") fields.pop();
+
 	const [first = ""] = fields;
 	if (AID_OF_WRONG_LENGTH.test(first)) throw new Refusal(`the assignment ID has ${first.length} hex digits, not 32`);
+
 	const aid = fields.length > 1 && AID.test(first) ? fields.shift() : undefined;
 	let hints = "";
 	while (HINT.test(fields[0] ?? "")) hints += `${fields.shift()},`;

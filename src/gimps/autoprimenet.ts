@@ -119,7 +119,9 @@ export class AutoPrimeNet {
 				`cannot find ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
 		}
+
 		await warnAboutAccount(options);
+
 		// Only some versions of AutoPrimeNet need the Python package Requests.
 		const probe = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
 		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
@@ -135,8 +137,10 @@ export class AutoPrimeNet {
 			while (await this.#awaitTurn()) {
 				this.#isRestartRequested = false;
 				this.#isInBackground = true;
+
 				const exit = await this.run();
 				this.#isInBackground = false;
+
 				const isRequested = this.#isRestartRequested && exit.code === 0;
 				if (isRequested || this.#hasRunFor(RUN_SECONDS.max)) this.#failuresInARow = 0;
 				if (isRequested) this.#minRunSeconds = Math.min(2 * this.#minRunSeconds, RUN_SECONDS.max);
@@ -174,6 +178,7 @@ export class AutoPrimeNet {
 			}
 			if (!this.#hasJustRegistered(exit)) this.#countFailure(exit);
 		}
+
 		return false;
 	}
 
@@ -204,6 +209,7 @@ export class AutoPrimeNet {
 			this.#options.log(`restarting AutoPrimeNet in ${Math.ceil(ms / 1_000)} s`);
 			await sleep(ms, undefined, { signal }).catch(() => {});
 		}
+
 		if (!signal.aborted) await this.#options.beforeStart?.();
 		return !signal.aborted;
 	}
@@ -215,12 +221,14 @@ export class AutoPrimeNet {
 	/** Runs AutoPrimeNet once. */
 	run(...extraArgs: readonly string[]): Promise<Exit> {
 		const { folder, flags, log, onFailure, onAnswer, certificateLimit } = this.#options;
+
 		// Pass the folder with symlinks resolved. macOS reports file events under resolved paths, and AutoPrimeNet compares
 		// those with its own paths as strings.
 		const realFolder = attempt(() => realpathSync.native(folder), resolve(folder));
 		const args = Object.entries({ "--workdir": realFolder, ...flags }).flatMap(([name, value]) =>
 			value ? [name, value] : [],
 		);
+
 		const env = {
 			...process.env,
 			PYTHONIOENCODING: "utf-8",
@@ -233,6 +241,7 @@ export class AutoPrimeNet {
 			env,
 			windowsHide: true,
 		});
+
 		let needsRetry = false;
 		let lastLine = "";
 		let seesRequests = false;
@@ -246,18 +255,22 @@ export class AutoPrimeNet {
 					if (answer?.request !== "ap") this.#answeredAt = performance.now();
 					return answer && onAnswer?.(answer);
 				}
+
 				log(line);
 				lastLine = sanitize(line.replace(/^AutoPrimeNet: /, "")).trim() || lastLine;
 				if (line.includes("Got assignment")) this.#minRunSeconds = RUN_SECONDS.min;
+
 				const code = Number(SERVER_ERROR.exec(line)?.[1] ?? 0);
 				// If our Python wrapper cannot intercept the requests of this AutoPrimeNet version, take the error code from
 				// the log line instead.
 				if (code > 0 && !seesRequests) onAnswer?.({ code });
 				if (code > 0 ? isFinal(code) : !OTHER_ERROR.test(line)) return;
+
 				needsRetry = true;
 				onFailure?.(lastLine);
 			});
 		}
+
 		child.stdin.on("error", () => {});
 		child.stdin.write(this.#policy);
 		this.#child = child;
@@ -304,8 +317,10 @@ export class AutoPrimeNet {
 async function warnAboutAccount({ folder, flags, log, signal }: AutoPrimeNetOptions): Promise<void> {
 	const warning = accountWarning(folder, flags["--username"]);
 	if (warning === undefined) return;
+
 	log(`warning: ${warning}`);
 	if (!process.stderr.isTTY) return;
+
 	log(`contacting the server in ${CANCEL_SECONDS} s; press Ctrl-C to cancel`);
 	await sleep(1_000 * CANCEL_SECONDS, undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
@@ -338,7 +353,10 @@ async function findPython(probe: string, environmentDir: string, log: (line: str
 		environmentDir,
 		...(process.platform === "win32" ? ["Scripts", "python.exe"] : ["bin", "python"]),
 	);
-	for (const python of [...SYSTEM_PYTHONS, ownPython]) if (await succeeds(python, "-c", probe)) return python;
+	for (const python of [...SYSTEM_PYTHONS, ownPython]) {
+		if (await succeeds(python, "-c", probe)) return python;
+	}
+
 	for (const python of SYSTEM_PYTHONS) {
 		if (!(await succeeds(python, "--version"))) continue;
 		log(`installing the Python package Requests for AutoPrimeNet, in ${environmentDir}`);
@@ -352,6 +370,7 @@ async function findPython(probe: string, environmentDir: string, log: (line: str
 				: "AutoPrimeNet needs the Python package Requests, and pip could not install it: check your internet connection and try again",
 		);
 	}
+
 	throw new EngineError(
 		process.platform === "linux"
 			? 'AutoPrimeNet needs Python: run "sudo apt install python3 python3-requests" and try again'
@@ -360,5 +379,7 @@ async function findPython(probe: string, environmentDir: string, log: (line: str
 }
 
 function succeeds(command: string, ...args: readonly string[]): Promise<boolean> {
-	return new Promise((done) => void execFile(command, args, { windowsHide: true }, (error) => done(error === null)));
+	return new Promise((done) => {
+		execFile(command, args, { windowsHide: true }, (error) => done(error === null));
+	});
 }

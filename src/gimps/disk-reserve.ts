@@ -48,6 +48,7 @@ export function createDiskReserve({ folder, dataDir, signal, log }: FolderOption
 						rmSync(path);
 						continue;
 					}
+
 					onWait?.();
 					if (!isFull) log(`the disk containing ${folder} is full; keeping results in memory until space is available`);
 					isFull = true;

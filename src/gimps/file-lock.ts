@@ -46,6 +46,7 @@ export async function withFileLock<T>(
 		if (notices[0] !== undefined && performance.now() - started > notices[0].afterMs) log(notices.shift()!.text);
 		await sleep(pauseMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
 	}
+
 	try {
 		return await action();
 	} finally {
@@ -96,6 +97,7 @@ function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);
 	if (isStale) rmSync(lock, { force: true });
 	else if (existsSync(lock)) return false;
+
 	const temporary = `${lock}.new`;
 	const content = `${OWNER} ${process.pid}\n`;
 	try {

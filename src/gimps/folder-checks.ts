@@ -35,9 +35,11 @@ export function ignoredListsWarning(folder: string): string | undefined {
 			? undefined
 			: `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
 	}
+
 	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).size > 0;
 	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
 	if (started === "") return undefined;
+
 	return `${started} contains work started by PRPLL and is being ignored: rename the file to worktodo.add if PRPLL is no longer running`;
 }
 
@@ -55,8 +57,10 @@ export function findStartValue(
 	const found = { file, fingerprint: `${size} ${mtimeMs}` };
 	const expected = Math.ceil(exponent / 8);
 	if (size === expected || size === MD5_DIGITS + expected) return found;
+
 	const isDownloading = size === undefined || (size < expected && Date.now() - mtimeMs < DOWNLOAD_STALL_MS);
 	if (isDownloading) return { ...found, problem: `waiting for its start value, ${file}` };
+
 	return {
 		...found,
 		problem: `cannot start: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5`,
@@ -104,5 +108,7 @@ export function checkWritable(folder: string, dataDir: string): void {
 	// Skip the check for a worktodo.txt that this user owns, since it can be replaced even if it is read-only.
 	const isOwnedByUser = statSync(worktodo, { throwIfNoEntry: false })?.uid === process.getuid?.();
 	const written = [join(folder, "results.json.txt"), join(dataDir, "tests"), ...(isOwnedByUser ? [] : [worktodo])];
-	for (const path of written) if (existsSync(path)) accessSync(path, constants.W_OK);
+	for (const path of written) {
+		if (existsSync(path)) accessSync(path, constants.W_OK);
+	}
 }

@@ -67,6 +67,7 @@ export async function runJob(job: Job): Promise<void> {
 		log(`${nameOf(assignment)}: its result is already in results.json.txt; removing the line`);
 		return record(job, null);
 	}
+
 	switch (assignment.type) {
 		case "test":
 			return factorAndTest(job, assignment);
@@ -104,13 +105,16 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const { exponent, kind } = assignment;
 	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
 	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind, job.needsProofs);
+
 	// Skip the search for factors if the primality test is already in progress.
 	const isBegun = hasSaveFile();
 	checkFences(job.folder.path);
 	if (!isBegun && (await findFactor(job, assignment))) return;
+
 	const result = await test(job, assignment, { confirm: false });
 	const isUnconfirmed = "isUnconfirmed" in result;
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
+
 	if (isUnconfirmed) {
 		job.log(
 			`M${exponent} is prime according to its first run; the result has been saved and will be checked by a second run`,
@@ -138,9 +142,11 @@ async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignme
 		if (hasAdvanced || trial.factor !== null) await recordSearch(trial, { tfBits, testsSaved });
 		if (trial.factor !== null) return true;
 	}
+
 	if (testsSaved === 0) return false;
 	const result = await factor(job, bounds === undefined ? withBestBounds(tfBits ?? 0, testsSaved) : withBounds(bounds));
 	if (wasSkipped(result)) return false;
+
 	await recordSearch(result, { tfBits, testsSaved: 0 });
 	return result.factor !== null;
 }

@@ -35,16 +35,20 @@ interface SpooledResult {
 /** Extracts the unsent results from prime.spl. Returns undefined if the file is damaged. */
 export function decodeSpool(file: Buffer): SpooledResult[] | undefined {
 	if (file.length < SPOOL_HEADER_BYTES || file.readUInt32LE(0) !== SPOOL_MAGIC) return undefined;
+
 	const results: SpooledResult[] = [];
 	for (let offset = SPOOL_HEADER_BYTES; offset < file.length;) {
 		const start = offset + MESSAGE_HEADER_BYTES;
 		if (start > file.length) return undefined;
+
 		const isResult = file.readInt16LE(offset) === RESULT_MESSAGE;
 		offset = start + file.readUInt16LE(offset + 2);
 		if (offset > file.length) return undefined;
 		if (!isResult) continue;
+
 		const message = file.subarray(start, offset);
 		if (message.length < EXPONENT_OFFSET + 4) return undefined;
+
 		// The JSON's offset differs between versions, so look for it among the null-terminated strings.
 		const texts = message.toString("latin1").split("\0");
 		const json = texts.find((text) => text.includes('{"status"'));
@@ -53,6 +57,7 @@ export function decodeSpool(file: Buffer): SpooledResult[] | undefined {
 			line: json?.slice(json.indexOf('{"status"')).trim(),
 		});
 	}
+
 	return results;
 }
 
@@ -70,6 +75,7 @@ export function sentByPrime95(folder: string, lines: readonly ByteString[]): Byt
 	const own = lines.filter((line) => /"name":\s*"Prime95"/.test(line));
 	const spooled = own.length === 0 ? undefined : spooledResults(folder);
 	if (spooled === undefined) return [];
+
 	const log = readOrEmpty(folder, "prime.log");
 	const logged = Map.groupBy(loggedResults(log), ({ message }) => Number(/\bM(\d+)/.exec(message)?.[1]));
 	return own.filter((line) => {
@@ -80,6 +86,7 @@ export function sentByPrime95(folder: string, lines: readonly ByteString[]): Byt
 		);
 		const entries = logged.get(exponent) ?? [];
 		if (isSpooled || entries.some(({ hasFailed }) => hasFailed)) return false;
+
 		return entries.some(({ message }) => message.includes(textInLog(result)));
 	});
 }

@@ -76,19 +76,23 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 		const isFetched = (request === "ga" || request === "cert") && id !== undefined && exponent !== undefined;
 		return isFetched ? { type: "fetched", id, exponent } : { type: "none" };
 	}
+
 	// Ignore a failed request for a certificate: they are optional work, and the server usually has none.
 	if (request === "cert") return { type: "none" };
+
 	const { meaning, endsAssignment, remedy } = CODES[code] ?? UNKNOWN_CODE;
 	const answered = `the GIMPS server responded with "${meaning}" (error ${code})`;
 	if (endsAssignment && request === undefined) {
 		const advice = "find the assignment in autoprimenet.log, stop gimps-node, and delete its line";
 		return { type: "warn", warning: `${answered}; ${advice}` };
 	}
+
 	// As in Prime95, a rejected result does not cancel its assignment. Only the response to a progress report ("ap") or
 	// to returning the assignment ("au") does.
 	if (endsAssignment && id !== undefined && (request === "ap" || request === "au")) {
 		return { type: "drop", id, reason: meaning };
 	}
+
 	return remedy === undefined ? { type: "none" } : { type: "warn", warning: `${answered}: ${remedy}` };
 }
 
@@ -178,7 +182,9 @@ export class Intake {
 	}
 
 	onProgress(exponent: number): void {
-		for (const fetched of this.#fetched.values()) if (fetched.exponent === exponent) fetched.attempts = 0;
+		for (const fetched of this.#fetched.values()) {
+			if (fetched.exponent === exponent) fetched.attempts = 0;
+		}
 	}
 
 	onResult(exponent: number): void {

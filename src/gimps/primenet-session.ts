@@ -142,9 +142,11 @@ export class PrimeNetSession {
 		await this.#prepare();
 		if (this.#limitWarning !== undefined) throw new EngineError(this.#limitWarning);
 		if (!this.#hasLostLine) return false;
+
 		const now = performance.now();
 		const pauseMs = this.#intake.pauseMs(now);
 		if (pauseMs > MAX_AWAITED_PAUSE_MS) throw new EngineError(this.#intake.warning(now));
+
 		const { signal } = this.#options;
 		await sleep(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
 		return true;
@@ -185,8 +187,10 @@ export class PrimeNetSession {
 			this.#intake.onFetched(performance.now(), reaction);
 			this.#fetchedIds.add(reaction.id);
 		}
+
 		if (reaction.type === "drop") this.#ended.set(reaction.id, reaction.reason);
 		if (reaction.type !== "warn") return;
+
 		if (!this.#warnings.has(reaction.warning)) this.#options.log(reaction.warning);
 		this.#warnings.set(reaction.warning, performance.now());
 	}
@@ -207,10 +211,12 @@ export class PrimeNetSession {
 
 	async #giveBack({ id, exponent }: rules.Fetched): Promise<void> {
 		const { folder, dataDir, log, signal } = this.#options;
+
 		// Keep the assignment if another line has the same exponent: --unreserve takes only an exponent, so AutoPrimeNet
 		// could return the wrong one.
 		const isShared = (await folder.read()).linesAbout(exponent).some((line) => idOfLine(line) !== id);
 		if (isShared || hasBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
+
 		signal.throwIfAborted();
 		log(`M${exponent}: returning it to the GIMPS server, because it cannot run here and has not been started`);
 		await this.unreserve(exponent);
@@ -230,8 +236,10 @@ export class PrimeNetSession {
 				worktodo,
 				lines.map(({ line }) => line),
 			);
+
 			const now = performance.now();
 			if (this.#intake.onUnusable(now, lines)) this.#onLostLine();
+
 			const warning = this.#limitWarning ?? this.#intake.warning(now);
 			if (warning !== undefined && warning !== this.#loggedPause) log(warning);
 			this.#loggedPause = warning;
@@ -263,8 +271,10 @@ export class PrimeNetSession {
 		// then is the server likely to send more.
 		const inherited = unsupported.difference(this.#fetchedIds);
 		const stuck = idsOf(setAside).difference(inherited);
+
 		this.#held = undefined;
 		this.#limitWarning = undefined;
+
 		if (stuck.size > 0) {
 			const count = stuck.union(runnable).size;
 			const limit = rules.assignmentLimit(workerCount);
@@ -273,6 +283,7 @@ export class PrimeNetSession {
 				this.#limitWarning = `fetching is paused: ${count} assignments are unfinished (limit ${limit}) and ${stuck.size} of them are set aside. Fix the cause and restart, or stop and return them with "gimps-node work --give-back EXPONENT"`;
 			}
 		}
+
 		// Raise the limit by the number of `inherited` assignments: we don't count them, but bin/start-autoprimenet.py
 		// counts every assignment in worktodo.txt.
 		const limitInFile = this.#held === undefined ? null : this.#held.limit + inherited.size;
@@ -285,11 +296,14 @@ export class PrimeNetSession {
 
 	async #dropEnded(): Promise<void> {
 		const { folder, workers, log } = this.#options;
+
 		for (const [id, reason] of this.#ended) {
 			const dropped = await folder.drop(id, reason);
 			this.#ended.delete(id);
+
 			// The cancelled assignment may have been finished and removed from worktodo.txt in the meantime.
 			if (dropped === undefined) continue;
+
 			if (dropped.assignment !== undefined) workers.abandon(dropped.assignment);
 			log(`worktodo.txt: stopped and commented out: ${excerpt(dropped.line)} (${dropped.reason})`);
 			this.#intake.onDropped(performance.now(), id);

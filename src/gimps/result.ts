@@ -58,10 +58,12 @@ export function gimpsResult(
 		const searched = { ...boundFields(result), factors: [result.factor], "fft-length": fftLength(result) };
 		return { status: "F", exponent, worktype, ...searched, ...commonFields(options) };
 	}
+
 	const isPrp = result.kind === "PRP";
 	const { knownFactors, isCofactorPrime = false } = result;
 	const prime = result.prime || isCofactorPrime;
 	const verdict = prime ? "P" : "C";
+
 	// GIMPS calls the final residue of a PRP test type 1, or 5 for a cofactor, and an interim one type 3.
 	const finalType = knownFactors === undefined ? 1 : 5;
 	const residueType = interim === undefined || interim === exponent ? finalType : 3;
@@ -131,6 +133,7 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 	if (method === "P-1") {
 		return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
 	}
+
 	const searched = { bitlo: Math.floor(result.from), bithi: wholeBits(result.bits), rangecomplete: factor === null };
 	return withChecksum({ ...common, ...searched, factors, ...commonFields(options), os: OPERATING_SYSTEM });
 }
@@ -185,6 +188,7 @@ export function gimpsRecordResult(
 		const bits = BigInt(factor).toString(2).length;
 		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}
+
 	const shift = record.isByProof === true ? undefined : record.shift;
 	return gimpsResult({ ...details, ...record, prime: claimsPrime(record), shift }, options);
 }
@@ -254,8 +258,10 @@ export function resultSentence(result: GimpsResult): string {
 	if (result["worktype"] === "Cert") {
 		return `${number}: proof certification complete, hash ${field("sha3-hash")}`;
 	}
+
 	if (reportsMersennePrime(result)) return `${number} is prime${proof}`;
 	if (result["status"] === "P") return `the cofactor ${number} is a probable prime${proof}`;
+
 	return `${number} is not prime: residue ${field("res64")}${proof}`;
 }
 
@@ -268,9 +274,11 @@ export function completes(assignment: Assignment, line: string): boolean {
 	const { exponent, status, worktype } = result;
 	if (Number(exponent) !== assignment.exponent) return false;
 	if (status === "F") return true;
+
 	// Some programs write the names of fields in upper case.
 	const isAtLeast = (name: string, min: number): boolean =>
 		Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
+
 	if (assignment.type === "test") {
 		const isTest = worktype === "LL" || String(worktype).startsWith("PRP-");
 		return isTest && numberOf(result) === numberName(assignment.exponent, assignment.knownFactors);
@@ -280,5 +288,6 @@ export function completes(assignment: Assignment, line: string): boolean {
 		return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);
 	}
 	if (assignment.type === "P-1") return !("b1" in assignment.bound) || isAtLeast("b1", assignment.bound.b1);
+
 	return Number(result["squarings"]) === assignment.squarings;
 }

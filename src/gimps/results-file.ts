@@ -38,6 +38,7 @@ export class ResultsFile {
 			// After a power failure the file may end with the first part of this line, so remove that part.
 			if (line.startsWith(tail)) truncateText(this.path, offset);
 		}
+
 		const cleanLength = this.end.offset;
 		try {
 			appendText(this.path, line);
@@ -46,6 +47,7 @@ export class ResultsFile {
 			attempt(() => truncateText(this.path, cleanLength), undefined);
 			throw error;
 		}
+
 		this.#add(line);
 		this.#fingerprint = fingerprintOf(this.path);
 	}
@@ -54,6 +56,7 @@ export class ResultsFile {
 	refresh(): void {
 		const fingerprint = fingerprintOf(this.path);
 		if (fingerprint === this.#fingerprint) return;
+
 		const text = readText(this.path);
 		this.#linesByExponent.clear();
 		this.#length = 0;

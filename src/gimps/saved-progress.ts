@@ -24,11 +24,13 @@ export async function savedProgress(
 	const unsaved = new Map(tests.map((test) => [keyOf(test), test.exponent]));
 	for (const run of runs) unsaved.delete(keyOf(run));
 	if (unsaved.size === 0) return runs;
+
 	// Ignore unreadable saves here. The worker that starts the test reports them.
 	const inherited = attempt(() => prime95Runs(folder, new Set(unsaved.values())), []);
 	for (const run of inherited.toSorted((a, b) => b.done - a.done)) {
 		if (unsaved.delete(keyOf(run)) && !hasResult(folder, run.exponent, run.finalShift)) runs.push(run);
 	}
+
 	return runs;
 }
 

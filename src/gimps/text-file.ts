@@ -71,10 +71,12 @@ export function appendText(path: string, text: ByteString): void {
 export function overwriteStart(path: string, offset: number, expected: ByteString, start: ByteString): boolean {
 	const file = attempt(() => openSync(path, "r+"), undefined);
 	if (file === undefined) return false;
+
 	try {
 		const found = Buffer.alloc(expected.length);
 		readSync(file, found, { position: offset });
 		if (found.toString("latin1") !== expected) return false;
+
 		writeSync(file, start, offset, "latin1");
 		fsyncSync(file);
 		return true;
@@ -104,6 +106,7 @@ export function replaceText(path: string, text: ByteString, redoLog: string): vo
 	} catch (error) {
 		if (stats === undefined || !NOT_REPLACEABLE.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
 	}
+
 	const change: RedoLog = { before: before.toString("latin1"), after: after.toString("latin1") };
 	writeAtomicallySync(redoLog, JSON.stringify(change));
 	finishReplacing(path, redoLog);
@@ -116,8 +119,10 @@ export function replaceText(path: string, text: ByteString, redoLog: string): vo
 export function finishReplacing(path: string, redoLog: string): void {
 	const change = readJson(redoLog) as RedoLog | undefined;
 	if (change === undefined) return;
+
 	const { before, after } = change;
 	const current = readBytes(path);
+
 	// After an interrupted overwrite, every byte matches either the old or the new content.
 	const isUntouchedByOthers =
 		existsSync(path) &&

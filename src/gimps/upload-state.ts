@@ -44,6 +44,7 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 	const rejected = results.filter((line) => sent.has(line) && reasons.has(line));
 	const unsent = new Set(results.filter((line) => !sent.has(line)));
 	for (const line of isSwitchPending(folder) ? sentByPrime95(folder, results) : []) unsent.delete(line);
+
 	const proofs = [...proofFiles(folder, ".proof"), ...proofsOfPrime95(folder)];
 	return {
 		unsent: results.filter((line) => unsent.has(line)),
@@ -59,12 +60,14 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 export async function takeOverFromPrime95(folder: string, options: FileLockOptions): Promise<void> {
 	const spooled = spooledResults(folder);
 	if (spooled === undefined) options.log("prime.spl is damaged, so some of Prime95's results may be sent twice");
+
 	// Prime95 can be configured to write no results file, so add any results that are only in its spool.
 	const known = new Set([RESULTS_FILE, SENT_FILE].flatMap((name) => linesOf(folder, name)).map((line) => line.trim()));
 	const missing = (spooled ?? []).flatMap(({ line }) => (line === undefined || known.has(line) ? [] : line));
 	if (missing.length > 0) {
 		await withFileLock(join(folder, RESULTS_FILE), options, () => appendLines(folder, RESULTS_FILE, missing));
 	}
+
 	markSentByPrime95(folder, options.log);
 	moveProofsOfPrime95(folder, options.log);
 }
@@ -130,10 +133,12 @@ export async function uploadFrom(folder: string, lowest: number, upload: () => P
 		]);
 		writeLines(folder, SENT_FILE, [...linesOf(folder, SENT_FILE), ...small]);
 	}
+
 	restoreProofs(folder);
 	for (const name of proofFiles(folder, ".proof").filter((each) => exponentOfProof(each) < lowest)) {
 		renameSync(join(folder, "proof", name), join(folder, "proof", `${name}.${WITHHELD}`));
 	}
+
 	try {
 		await upload();
 	} finally {
@@ -148,6 +153,7 @@ function forgetRefusals(folder: string, isChosen: (line: ByteString, reason: str
 		[...refusals(folder)].filter(([line, reason]) => isChosen(line, reason)).map(([line]) => line),
 	);
 	if (chosen.size === 0) return;
+
 	const stillSent = linesOf(folder, SENT_FILE).filter((line) => !chosen.has(line));
 	const stillRefused = linesOf(folder, REJECTED_FILE).filter((row) => !chosen.has(row.slice(row.indexOf("\t") + 1)));
 	writeLines(folder, SENT_FILE, stillSent);

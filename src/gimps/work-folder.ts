@@ -127,6 +127,7 @@ export class WorkFolder {
 			// Read the results file now, so that an unreadable one is reported before any work is done.
 			this.#results.refresh();
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
+
 			// Earlier versions kept a write-ahead log with a single entry, in recording.json.
 			const oldLog = join(dataDir, "recording.json");
 			const logged = [oldLog, this.#paths.recordings].flatMap(
@@ -134,12 +135,14 @@ export class WorkFolder {
 			);
 			const intact = logged.filter(isIntact);
 			for (const recording of intact) this.#pendingRecordings.add(recording);
+
 			if (intact.length < logged.length) {
 				log(
 					`${this.#paths.recordings} contains a damaged result, which was discarded; the assignment will be run again`,
 				);
 				attempt(() => this.#saveRecordings(), undefined);
 			}
+
 			for (const recording of intact) await this.#apply(recording);
 			rmSync(oldLog, { force: true });
 			await this.#worktodo.withLock(this.#worktodo.resumeMerge);
@@ -214,6 +217,7 @@ export class WorkFolder {
 		recording.checksum = checksumOfRecording(recording);
 		this.#pendingRecordings.add(recording);
 		if (this.#reserve.isFull()) onWait?.();
+
 		return this.#enqueue(async () => {
 			try {
 				await this.#reserve.retryWhileFull(() => this.#apply(recording), onWait);
@@ -302,6 +306,7 @@ export class WorkFolder {
 		await this.#worktodo.withLock(async () => {
 			const matches = this.#worktodo.current().matching(key);
 			const [line] = matches;
+
 			// 1. Append the result. AutoPrimeNet also locks worktodo.txt before the results file, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) {
@@ -309,25 +314,31 @@ export class WorkFolder {
 					this.#appendResult(recording, line && serverId(line)),
 				);
 			}
+
 			// 2. Remove or update the line in worktodo.txt. Matching lines are counted here rather than in record(), because
 			// the user may edit the file while step 1 waits for disk space.
 			this.#update(recording, { count: recording.count ?? matches.length });
 			if (line === undefined || matches.length !== recording.count) return;
+
 			this.#saveRecordings();
 			this.#worktodo.replace(key, updatedLine(recording, line));
 		});
+
 		// 3. If the test found a prime, add it to the list of primes that await a confirming run.
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0) {
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
 		}
+
 		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not
 		//    resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
 		if (result !== null) removeMlucasProgress(this.path, Number(parseResult(result.line)["exponent"]));
+
 		// Check that the folder is still available: during a disk outage the deletions above silently do nothing.
 		checkFences(this.path);
 		this.#pendingRecordings.delete(recording);
+
 		// A failure to update the write-ahead log is harmless: the next process replays the entry and finds it complete.
 		attempt(() => this.#saveRecordings(), undefined);
 	}
@@ -347,6 +358,7 @@ export class WorkFolder {
 			offset = end.offset;
 			this.#update(recording, { result: { line, offset } });
 		}
+
 		this.#saveRecordings();
 		this.#results.appendOnce(line, offset);
 	}

@@ -85,16 +85,19 @@ export class WorkQueue {
 		this.isUnread = false;
 		this.#findDisplaced();
 		this.#blocked = new Map();
+
 		for (const line of worktodo.forExponents(this.#failures.values().map(({ exponent }) => exponent))) {
 			const failure = this.#failures.get(this.attemptId(line));
 			if (failure !== undefined) this.#blocked.set(line, failure.reason);
 		}
+
 		for (const certificate of worktodo.certificates) {
 			const problem = this.#whyNot(certificate) ?? findStartValue(this.#folder.path, certificate).problem;
 			if (problem === undefined) continue;
 			this.#logOnce(`${nameOf(certificate)}: ${problem}`);
 			this.#blocked.set(certificate, problem);
 		}
+
 		const warning = ignoredListsWarning(this.#folder.path);
 		if (warning !== undefined) this.#logOnce(warning);
 		this.#hasIgnoredLists = warning !== undefined;

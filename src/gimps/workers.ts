@@ -167,6 +167,7 @@ export class Workers {
 		const saved = (await engine.savedTests()).map(({ exponent }) => exponent);
 		const ofPrime95 = await retryAfterOutage(folder.path, signal, () => unfinishedTests(folder.path));
 		for (const exponent of [...saved, ...ofPrime95]) this.#lines.begun.add(exponent);
+
 		// If one worker fails, the others stop too.
 		const failure = new AbortController();
 		const stop = AbortSignal.any([signal, failure.signal]);
@@ -175,6 +176,7 @@ export class Workers {
 		);
 		const finished = new AbortController();
 		const watching = this.#watchFolder(AbortSignal.any([stop, finished.signal]));
+
 		await Promise.all(loops);
 		finished.abort();
 		await watching;
@@ -218,6 +220,7 @@ export class Workers {
 		const jobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
 		if (next?.type === "Cert") return jobs.length === workers ? jobs[0] : undefined;
 		if (next?.type !== "test" || !displaced.has(next.exponent) || folder.unconfirmed.includes(next)) return undefined;
+
 		return jobs.findLast(
 			({ assignment }) => !displaced.has(assignment.exponent) && !folder.unconfirmed.includes(assignment),
 		);
@@ -225,22 +228,27 @@ export class Workers {
 
 	async #runWorker(worker: number, stop: AbortSignal): Promise<void> {
 		const { log, exitWhenDone, isPaused, onIdle } = this.#options;
+
 		for (;;) {
 			stop.throwIfAborted();
 			await this.#readLines(stop);
+
 			const assignment = isPaused() || this.hasLeft ? undefined : this.#nextLine();
 			if (assignment !== undefined) {
 				this.#hasLoggedOutOfWork = false;
 				await this.#doLine(worker, assignment, stop);
 				continue;
 			}
+
 			if (this.isLeaving && this.#jobsByWorker.size === 0 && this.#nextLine() === undefined) this.hasLeft = true;
 			if (this.hasLeft) return;
+
 			if (this.#lines.isEmpty && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
 				const failed = this.#lines.hasFailures ? ", apart from the assignments that failed" : "";
 				log(`out of work${failed}${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
 				this.#hasLoggedOutOfWork = true;
 			}
+
 			if (exitWhenDone && this.#lines.isEmpty) return;
 			if (!isPaused() && !this.isLeaving) onIdle?.();
 			await waitForNextPoll(stop);
@@ -252,6 +260,7 @@ export class Workers {
 		const number = this.#freedJobNumbers.pop() ?? ++this.#lastJobNumber;
 		const preempt = new AbortController();
 		this.#jobsByWorker.set(worker, { assignment, number, preempt });
+
 		try {
 			await runJob({
 				...this.#options,
@@ -270,6 +279,7 @@ export class Workers {
 				return;
 			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
+
 			this.#lines.markFailed(attemptId, assignment.exponent, error.message);
 			const cause = `${nameOf(assignment)}: failed and was set aside: ${error.message}`;
 			this.#options.log(cause);
@@ -288,6 +298,7 @@ export class Workers {
 			const pause = this.#nextPause.signal;
 			const computation = request({ signal: AbortSignal.any([stop, pause]), onProgress, onStep });
 			this.#computations.add(computation);
+
 			try {
 				return await computation;
 			} catch (error) {

@@ -110,6 +110,7 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	function mergeFrom(addPath: string): void {
 		if (!hasContent(addPath)) return;
+
 		try {
 			// Rename the file first, so that lines added during the merge go to a new file and are not deleted.
 			renameSync(addPath, addingPath);
@@ -119,6 +120,7 @@ export function openWorktodoFile(options: FolderOptions) {
 			writeAtomicallySync(addingPath, readFileSync(addPath));
 			truncateSync(addPath);
 		}
+
 		save(load().appended(withoutBom(readText(addingPath))));
 		rmSync(addingPath, { force: true });
 	}
@@ -128,6 +130,7 @@ export function openWorktodoFile(options: FolderOptions) {
 		const text = readText(addingPath);
 		if (text === "") return;
 		const isMerged = `\n${readText(path)}`.includes(`\n${withoutBom(text)}`);
+
 		// worktodo.adding may be a copy of a mounted worktodo.add that was not emptied before the process was killed. Skip
 		// the copy then, since the original will be merged.
 		const isCopy = addPaths.some((addPath) => readText(addPath) === text);

@@ -156,6 +156,7 @@ export class Worktodo {
 		const hasId = ({ text }: Line): boolean => idOfLine(text) === id && isWork(shown(text));
 		const first = this.#lines.find(hasId);
 		if (first === undefined) return undefined;
+
 		const prefix = `; dropped by the server (${cause}): `;
 		const texts = this.#lines.map((line) => (hasId(line) ? withPrefix(line.text, prefix) : line.text));
 		const dropped = { ...describeDropped(shown(first.text), cause), assignment: first.assignment };
@@ -174,6 +175,7 @@ export class Worktodo {
 	crossOut(key: string, write = (_text: ByteString, _offset: number): boolean => true): boolean {
 		const [line] = this.#matchingLines(key);
 		if (line === undefined || !write(line.text, line.offset)) return false;
+
 		line.text = CROSSED_OUT + line.text.slice(CROSSED_OUT.length);
 		line.assignment = undefined;
 		this.#open.delete(line);
@@ -222,8 +224,10 @@ export class Worktodo {
 		this.#hasCrossedOutLines ||= text.startsWith(CROSSED_OUT);
 		this.#hasHiddenLines ||= withoutBom(text).startsWith(SET_ASIDE);
 		if (assignment === undefined) return;
+
 		this.#open.add(line);
 		if (assignment.type === "Cert") this.#certificates.add(line);
+
 		const others = this.#byExponent.get(assignment.exponent);
 		if (others === undefined) this.#byExponent.set(assignment.exponent, [line]);
 		else others.push(line);
@@ -237,8 +241,10 @@ export class Worktodo {
 		const line = toReadable(withPrefix(text, ""));
 		const [, cause, droppedLine] = DROPPED.exec(line) ?? [];
 		if (cause !== undefined && droppedLine !== undefined) this.dropped.push(describeDropped(droppedLine, cause));
+
 		const parsed = parseLine(line);
 		if (!(parsed instanceof Refusal)) return parsed;
+
 		const isMistake = !(parsed instanceof Unsupported);
 		this.refused.push({ line: line.trim(), reason: parsed.message, isMistake, isWork: isWork(line) });
 		return undefined;

@@ -22,9 +22,13 @@ export class ConnectionLimit {
 		this.#sources.set(socket, source);
 		socket.once("close", () => this.release(socket));
 		if (this.#sources.size <= this.#max) return true;
+
 		const bySource = Map.groupBy(this.#sources.keys(), (each) => this.#sources.get(each));
 		let largest = bySource.get(source)!;
-		for (const sockets of bySource.values()) if (sockets.length > largest.length) largest = sockets;
+		for (const sockets of bySource.values()) {
+			if (sockets.length > largest.length) largest = sockets;
+		}
+
 		const surplus = largest.at(-1) ?? socket;
 		this.release(surplus);
 		surplus.destroy();

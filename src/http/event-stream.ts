@@ -54,7 +54,10 @@ export class EventRoute {
 	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
 		if (this.#clients >= this.#maxClients) return text(`too many clients are reading ${this.#path}\n`, 503);
 		const body = (response: ServerResponse): void => {
-			if (response.destroyed || response.req.method === "HEAD") return void response.end();
+			if (response.destroyed || response.req.method === "HEAD") {
+				response.end();
+				return;
+			}
 			this.#clients++;
 			response.once("close", () => this.#clients--);
 			response.once("close", subscribe(new EventStream(response, options)));
@@ -76,6 +79,7 @@ export class EventStream {
 	constructor(output: Writable, options: EventStreamOptions) {
 		this.#output = output;
 		this.#options = options;
+
 		const beat = options.hasHeartbeatEvents === true ? "event: heartbeat\ndata: null\n\n" : ": still here\n\n";
 		const heartbeat = setInterval(() => output.write(beat), HEARTBEAT_INTERVAL_MS);
 		output.once("close", () => {
@@ -87,11 +91,13 @@ export class EventStream {
 
 	send(event: string, value: unknown, { id, replaces, isUrgent = false }: SendOptions = {}): void {
 		if (this.#output.destroyed) return;
+
 		const key = replaces ?? this.#nextSerial++;
 		const idLine = id === undefined ? "" : `id: ${id}\n`;
 		this.#queue.delete(key);
 		this.#queue.set(key, `${idLine}event: ${event}\ndata: ${JSON.stringify(value)}\n\n`);
 		if (this.#writeTimer !== undefined && !isUrgent) return;
+
 		clearTimeout(this.#writeTimer);
 		const waitMs = isUrgent ? 0 : this.#lastWriteAt + this.#options.minWriteIntervalMs - performance.now();
 		this.#writeTimer = setTimeout(() => this.#write(), Math.max(0, waitMs));
@@ -101,7 +107,10 @@ export class EventStream {
 		this.#writeTimer = undefined;
 		this.#lastWriteAt = performance.now();
 		// Check the backlog before writing, so that it includes only data that the client has had time to read.
-		if (this.#output.writableLength > this.#options.maxUnreadBytes) return void this.#output.destroy();
+		if (this.#output.writableLength > this.#options.maxUnreadBytes) {
+			this.#output.destroy();
+			return;
+		}
 		this.#output.write([...this.#queue.values()].join(""));
 		this.#queue.clear();
 	}

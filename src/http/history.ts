@@ -99,6 +99,7 @@ export class History {
 			const intervalMs = this.#listeners.size > 0 ? WATCHED_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
 			await delay(intervalMs, undefined, { signal: this.#closing.signal, ref: false }).catch(() => {});
 		}
+
 		await this.#save();
 	}
 
@@ -163,6 +164,7 @@ export class History {
 		this.#samples.push(sample);
 		this.#notify({ finds: [], pace: [sample] });
 		if (this.#samples.length < MAX_SAMPLES) return;
+
 		this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
 		this.#sampleIntervalMs *= 2;
 	}

@@ -148,6 +148,7 @@ export function createServer(
 		const verdict = request.path.join("/") === "healthz" ? "right" : checkPassword(incoming);
 		return verdict === "right" ? answer(request) : PASSWORD_RESPONSES[verdict];
 	};
+
 	const { maxConnections = MAX_CONNECTIONS } = options;
 	const server = http.createServer({
 		maxHeaderSize: Math.floor(HEADER_BUDGET_BYTES / maxConnections),
@@ -160,6 +161,7 @@ export function createServer(
 	server.on("connection", (socket) => {
 		if (!connections.add(socket)) options.onRefused?.();
 	});
+
 	const handle = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
 		// The client may disconnect at any time, which is not an error.
 		response.on("error", () => {});
@@ -173,19 +175,26 @@ export function createServer(
 			else response.writeHead(500).end("internal server error\n");
 		}
 	};
+
 	onRequestInTurn(server, handle);
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
 		// From here on node:http no longer handles errors of this socket, and an unhandled one would end the process.
 		socket.on("error", () => {});
+
 		// Answer other upgrade requests as plain HTTP. They arrive here on Node before 24.9, which ignores
 		// shouldUpgradeCallback.
-		if (!wantsWebSocket(incoming)) return void handle(incoming, lastResponseTo(incoming));
+		if (!wantsWebSocket(incoming)) {
+			void handle(incoming, lastResponseTo(incoming));
+			return;
+		}
+
 		const request = parseRequest(incoming);
 		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
 		const reason = refusal({ ...request, method: "POST" }, options);
 		if (reason !== null) options.onUpgradeRefused?.(reason);
 		if (upgrade === undefined || reason !== null) return refuseUpgrade(socket, "403 Forbidden");
 		if (checkPassword(incoming) !== "right") return refuseUpgrade(socket, "401 Unauthorized");
+
 		// WebSockets must not use up the connection limit, or they would lock out other clients. `upgrade` limits their
 		// number.
 		connections.release(socket);
@@ -229,8 +238,16 @@ function onRequestInTurn(
 ): void {
 	const waiting = new Set<IncomingMessage>();
 	server.on("request", (incoming, response) => {
-		if (response.socket !== null) return void handle(incoming, response);
-		if (waiting.size >= MAX_WAITING_REQUESTS) return void incoming.socket.destroy();
+		if (response.socket !== null) {
+			void handle(incoming, response);
+			return;
+		}
+
+		if (waiting.size >= MAX_WAITING_REQUESTS) {
+			incoming.socket.destroy();
+			return;
+		}
+
 		waiting.add(incoming);
 		incoming.once("close", () => waiting.delete(incoming));
 		response.once("socket", () => {
@@ -247,10 +264,14 @@ function writeResponse(response: ServerResponse, { status = 200, headers, body }
 	response.removeHeader("connection");
 	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
 	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
+
 	if (headers["etag"] !== undefined && response.req.headers["if-none-match"] === headers["etag"]) {
 		response.writeHead(304).end();
-	} else if (typeof body === "function") body(response);
-	else response.end(body);
+	} else if (typeof body === "function") {
+		body(response);
+	} else {
+		response.end(body);
+	}
 }
 
 export function refuseUpgrade(socket: Duplex, status: string): void {
@@ -282,9 +303,11 @@ export function refusal(
 		const remedy = page && site !== "cross-site" ? `; if that is your proxy, start it with --http-allow ${page}` : "";
 		return `refused: a page from another origin may not change this node${remedy}`;
 	}
+
 	if (site !== undefined && site !== "same-origin" && site !== "none") {
 		return "refused: a page from another site may not change this node";
 	}
+
 	return null;
 }
 

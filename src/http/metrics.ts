@@ -111,14 +111,17 @@ export function createNodeMetrics(view: NodeView) {
 	const registry = Registry.merge([processMetrics]);
 	const { name, id } = view.state();
 	registry.setDefaultLabels({ node: String(id), name });
+
 	for (const [field, [metric, help, label]] of Object.entries<readonly [string, string, string?]>(COUNTERS)) {
 		registry.registerMetric(
 			new Counter(metricConfig(metric, help, label, () => view.counters()[field as keyof NodeCounters])),
 		);
 	}
+
 	for (const [metric, help, value, label] of GAUGES) {
 		registry.registerMetric(new Gauge(metricConfig(metric, help, label, () => value(view.state()))));
 	}
+
 	return { contentType: registry.contentType, text: async () => (await registry.metrics()).replaceAll(UNMEASURED, "") };
 }
 

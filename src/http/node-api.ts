@@ -104,14 +104,17 @@ export class NodeApi {
 			if (stateJson !== lastStateJson) listener({ event: "state", value: state });
 			lastStateJson = stateJson;
 		};
+
 		const unsent = this.#entriesAfter(lastEventId);
 		let entryTimer: NodeJS.Timeout | undefined;
 		const sendEntries = (): void => {
 			entryTimer = undefined;
 			if (unsent.length > 0) listener({ event: "message", value: unsent.splice(0), id: this.view.lastEntryId() });
 		};
+
 		sendStateIfChanged();
 		sendEntries();
+
 		const stateTimer = setInterval(sendStateIfChanged, STATE_POLL_INTERVAL_MS);
 		const unsubscribe = this.view.onEntry((entry) => {
 			unsent.push(entry);

@@ -136,6 +136,7 @@ export class WatchedNodes {
 		if (typeof name === "string") node.name = name;
 		if (typeof key === "string") node.key = key;
 		const isTaken = this.list.some((other) => other.id === id);
+
 		// Let the id change for a node that is watched through its data folder, because it may restart with another id, for
 		// example with --lan.
 		const mayChange = node.id === null || node.connect !== undefined;
@@ -153,8 +154,12 @@ export class WatchedNodes {
 				if (value !== undefined) subscriber({ node, event, value });
 			}
 		}
+
 		this.#subscribers.add(subscriber);
-		if (this.#subscribers.size === 1) for (const node of this.list) void this.#follow(node, this.#streams.signal);
+		if (this.#subscribers.size === 1) {
+			for (const node of this.list) void this.#follow(node, this.#streams.signal);
+		}
+
 		return () => {
 			if (!this.#subscribers.delete(subscriber) || this.#subscribers.size > 0) return;
 			this.#streams.abort();
@@ -170,6 +175,7 @@ export class WatchedNodes {
 			const unsubscribe = node.api.subscribe((event) => this.#onNodeEvent(node, event));
 			return stop.addEventListener("abort", unsubscribe);
 		}
+
 		let lastEventId = "";
 		let delayMs = MIN_RECONNECT_DELAY_MS;
 		const onEvent = ({ event = "message", data, id = lastEventId }: EventSourceMessage): void => {
@@ -177,6 +183,7 @@ export class WatchedNodes {
 			lastEventId = id;
 			if (event === "state") delayMs = MIN_RECONNECT_DELAY_MS;
 		};
+
 		while (!stop.aborted) {
 			const connection = new AbortController();
 			const silenceTimer = new SilenceTimer(MAX_SILENCE_MS, () => connection.abort());
@@ -192,12 +199,14 @@ export class WatchedNodes {
 				});
 				isLocked = answer.statusCode === 401;
 				if (answer.statusCode !== 200) throw new Error(await describeErrorResponse(answer));
+
 				this.#publish(node, "reach", { reachable: true, reason: null });
 				const parser = createParser({ onEvent, maxBufferSize: MAX_EVENT_CHARACTERS });
 				for await (const text of answer.setEncoding("utf8")) {
 					silenceTimer.restart();
 					parser.feed(text);
 				}
+
 				throw new Error("it ended the stream");
 			} catch (error) {
 				const reason = connection.signal.aborted
@@ -210,6 +219,7 @@ export class WatchedNodes {
 				silenceTimer.stop();
 				connection.abort();
 			}
+
 			await delay(delayMs, undefined, { signal: stop }).catch(() => {});
 			delayMs = Math.min(2 * delayMs, MAX_RECONNECT_DELAY_MS);
 		}
@@ -237,7 +247,9 @@ export class WatchedNodes {
 				...value,
 				entries: [...older.slice(-MAX_OLDER_PRIMES), ...entries.slice(-MAX_LOG_ENTRIES)],
 			};
-		} else if (event !== "added") node.latest[event] = value;
+		} else if (event !== "added") {
+			node.latest[event] = value;
+		}
 		for (const subscriber of [this.onEvent, ...this.#subscribers]) subscriber({ node, event, value });
 	}
 }

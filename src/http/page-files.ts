@@ -67,13 +67,16 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	const name = path === "" ? "index.html" : path;
 	const type = CONTENT_TYPES[name.split(".").at(-1) ?? ""];
 	if (type === undefined || !PAGE_FILE.test(name)) return null;
+
 	const simulation = SIMULATION_FILES[name];
 	const file = fileURLToPath(new URL(simulation ?? name, BUILT_PAGE));
 	if (simulation !== undefined) await waitForBuiltFile(file);
+
 	const found = await stat(file).catch(() => undefined);
 	if (found?.isFile() !== true) {
 		return path === "" ? text(`The dashboard is not built yet: ${howToBuild()}\n`, 503) : null;
 	}
+
 	// The ETag is weak, because it is the same with and without compression.
 	const etag = `W/"${found.size}-${found.mtimeMs}"`;
 	const headers = {
@@ -93,6 +96,7 @@ function readShared(file: string, etag: string, isCompressed: boolean): Promise<
 	const key = `${isCompressed} ${file}`;
 	const known = sharedFiles.get(key);
 	if (known?.etag === etag) return known.bytes;
+
 	const bytes = readFile(file).then((content) => (isCompressed ? promisify(gzip)(content) : content));
 	sharedFiles.set(key, { etag, bytes });
 	bytes.catch(() => sharedFiles.delete(key));

@@ -40,15 +40,18 @@ export class PasswordCheck {
 	check(nowMs: number, address: string, authorization = ""): "right" | "wrong" | "must-wait" {
 		const encoded = /^Basic +(\S+)$/i.exec(authorization)?.[1];
 		if (encoded === undefined) return "wrong";
+
 		const [, ...afterUser] = Buffer.from(encoded, "base64").toString().split(":");
 		const hash = hashOf(afterUser.join(":").normalize());
 		const host = parseHost(address) ?? address;
+
 		// All loopback addresses share one limit, because a local program can choose among millions of them.
 		const source = isLoopback(host) ? "loopback" : sourceOf(host);
 		const client: Client = this.#clients.get(source) ?? { guesses: new TokenBucket(nowMs, GUESSES), wrong: [] };
 		if (client.wrong.includes(hash.toString("hex"))) return this.#refuse(nowMs, client, host);
 		if (!client.guesses.hasToken(nowMs)) return "must-wait";
 		if (timingSafeEqual(hash, this.#hash)) return "right";
+
 		client.guesses.take(nowMs);
 		client.wrong = [...client.wrong, hash.toString("hex")].slice(-GUESSES.burst);
 		this.#clients.set(source, client);

@@ -132,9 +132,11 @@ export class Dashboard {
 		if (path.length === 1 && localApi !== undefined && isNodeEndpoint(first)) {
 			return wrongMethodResponse(request, first) ?? localApi.answer(request, first);
 		}
+
 		if (path.length === 2 && /^\d+$/.test(first)) return this.#answerForNode(request, Number(first), second);
 		if (first === "cluster" && cluster !== undefined) return answerForCluster(request, cluster);
 		if (method !== "GET" && method !== "HEAD") return null;
+
 		switch (path.join("/")) {
 			case "healthz":
 				return text("OK");
@@ -179,12 +181,15 @@ export class Dashboard {
 	/** Answers /PORT/ENDPOINT. Only known endpoints are forwarded, and only to known nodes. */
 	async #answerForNode(request: HttpRequest, id: number, endpoint: string): Promise<HttpResponse> {
 		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
+
 		// Check the HTTP method before forwarding: any website can send GET requests, and a user's own node might accept a
 		// command by GET.
 		const wrongMethod = wrongMethodResponse(request, endpoint);
 		if (wrongMethod !== null) return wrongMethod;
+
 		const node = await this.nodes.find(id);
 		if (node === undefined) return json({ error: `no such node here: ${id}` }, 404);
+
 		const response = await (node.api?.answer(request, endpoint) ?? proxy(request, node, endpoint));
 		// Poll the node immediately after a test broadcast starts, because the user is waiting to see it.
 		if (endpoint === "rumour" && response.status === 200) void this.history.update(node);
@@ -203,10 +208,12 @@ export class Dashboard {
 	 */
 	#sendEvents(stream: EventStream, request: HttpRequest): () => void {
 		const { cluster } = this.#options;
+
 		// Don't coalesce "nodes" events with the `replaces` option, because each node list must arrive before any event
 		// from the nodes that it adds.
 		const sendNodes = (): void => stream.send("nodes", this.#listNodes());
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
+
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
 			for (const find of findsFor(request, finds)) {
 				const isRumour = find.exponent === TEST_BROADCAST_EXPONENT;
@@ -214,9 +221,11 @@ export class Dashboard {
 			}
 			if (pace.length > 0) stream.send("pace", pace);
 		};
+
 		sendNodes();
 		if (cluster !== undefined) sendCluster();
 		sendHistory(this.history.all);
+
 		const subscriptions = [
 			cluster?.onChange(sendCluster),
 			this.history.onChange(sendHistory),
@@ -250,6 +259,7 @@ async function proxy(
 	const unbuffered = endpoint === "events" ? UNBUFFERED : {};
 	const timeout = new AbortController();
 	const timer = setTimeout(() => timeout.abort(), PROXY_TIMEOUT_MS);
+
 	try {
 		const resume = headers["last-event-id"] === undefined ? {} : { "last-event-id": String(headers["last-event-id"]) };
 		const answer = await sendRequest(node, `${endpoint}${query}`, { method, headers: resume, signal: timeout.signal });
@@ -258,12 +268,17 @@ async function proxy(
 			answer.destroy();
 			throw new Error("it needs its password, from --http-password-file");
 		}
+
 		const body = (response: ServerResponse): void => {
-			if (response.destroyed) return void answer.destroy();
+			if (response.destroyed) {
+				answer.destroy();
+				return;
+			}
 			// If either the node or the client disconnects, the connection to the other one is ended too.
 			answer.on("error", () => response.end()).pipe(response);
 			response.on("close", () => answer.destroy());
 		};
+
 		const type = answer.headers["content-type"] ?? "text/plain";
 		return { status: answer.statusCode ?? 502, headers: { "content-type": type, ...NO_STORE, ...unbuffered }, body };
 	} catch (error) {
@@ -289,16 +304,19 @@ const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) 
 function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl): HttpResponse {
 	const [, name, ...args] = path;
 	if (name === undefined && method !== "POST") return json(cluster.state(), 200, NO_STORE);
+
 	const command = (Object.keys(CLUSTER_COMMANDS) as ClusterCommand[]).find((known) => known === name);
 	const areNumbers = args.every((arg) => /^\d{1,16}$/.test(arg));
 	if (method !== "POST" || command === undefined || args.length !== CLUSTER_COMMANDS[command].length || !areNumbers) {
 		const usage = Object.entries(CLUSTER_COMMANDS).map(([known, parameters]) => `/${[known, ...parameters].join("/")}`);
 		return json({ error: `a cluster accepts these POST requests: ${usage.join(", ")}` }, 404);
 	}
+
 	const [a = 0, b = 0] = args.map(Number);
 	if (command === "delay" && a > MAX_DELAY_MS) {
 		return json({ error: `a message may be delayed by at most ${MAX_DELAY_MS} ms` }, 400);
 	}
 	if (cluster[command](a, b) === false) return json({ error: NO_EFFECT[command]?.(a, b) }, 409);
+
 	return json(cluster.state(), 200, NO_STORE);
 }

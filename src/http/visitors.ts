@@ -95,17 +95,20 @@ const NO_CLIENT_ADDRESS_HINT =
 export async function startVisitors(options: VisitorsOptions) {
 	const { port, publicUrl, allowedHosts = [], network, attend } = options;
 	const publicPath = publicUrl === null ? [] : new URL(publicUrl).pathname.split("/").slice(1, -1);
+
 	/** Strips the --public-url prefix from a request path, if present. Some proxies pass it on, and others remove it. */
 	const routeOf = (path: readonly string[]) =>
 		path.length > publicPath.length && publicPath.every((part, index) => part === path[index])
 			? path.slice(publicPath.length)
 			: path;
+
 	let kernel: Buffer | undefined;
 	const givenHints = new Set<string>();
 	const warnOnce = (hint: string): void => {
 		if (!givenHints.has(hint)) options.warn(hint);
 		givenHints.add(hint);
 	};
+
 	/** The visitors' names by node id, oldest first. */
 	const visitors = new Map<number, string>();
 	const remember = (id: number, name: string | undefined): void => {
@@ -114,6 +117,7 @@ export async function startVisitors(options: VisitorsOptions) {
 		visitors.set(id, name);
 		dropOldest(visitors, MAX_VISITORS);
 	};
+
 	const list = (): Host[] => [...visitors].map(([id, name]) => ({ id, name }));
 	const server = await listen(
 		{
@@ -126,8 +130,10 @@ export async function startVisitors(options: VisitorsOptions) {
 			upgrade: ({ path, query, headers }, request, socket, head) => {
 				const [first, id] = routeOf(path);
 				if (first === "class" && attend !== undefined) return attend(request, socket, head);
+
 				const node = network().nodes.find((candidate) => String(candidate.id) === id);
 				if (first !== "connect" || node === undefined) return refuseUpgrade(socket, "404 Not Found");
+
 				remember(Number(new URLSearchParams(query).get("id")), visitorName(query));
 				const client = clientAddress(request);
 				const isProxied =
@@ -147,17 +153,21 @@ export async function startVisitors(options: VisitorsOptions) {
 					NO_STORE,
 				);
 			}
+
 			if (file === "class/network" && options.classNetwork !== undefined) {
 				return json(options.classNetwork(), 200, NO_STORE);
 			}
+
 			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL))) {
 				return { headers: { "content-type": "application/wasm" }, body: (kernel ??= await readFile(KERNEL)) };
 			}
+
 			const name = file === "" ? "join.html" : file;
 			const response = PUBLIC_FILES.test(name)
 				? await readPageFile(name, /\bgzip\b/.test(String(headers["accept-encoding"])))
 				: null;
 			if (response === null) return text(`not found: /${file}\n`, 404);
+
 			return {
 				...response,
 				headers: { ...response.headers, "content-security-policy": attend === undefined ? POLICY : CLASS_POLICY },

@@ -31,6 +31,7 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 	return (name, given = {}) => {
 		const known = Object.keys(table);
 		if (!isOptionsObject(given)) return refuse(name, `an object such as { ${known[0]}: ... }`, given);
+
 		const prefix = name === "options" ? "" : `${name}.`;
 		const unset = known.filter((key) => given[key] === undefined && table[key]!.isUndeclared !== true);
 		for (const [key, value] of Object.entries(given)) {
@@ -39,12 +40,14 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 				throw new RangeError(`${prefix}${excerpt(key)} is not an option here (did you mean "${meant}"?)`);
 			}
 		}
+
 		const values: Record<string, unknown> = {};
 		for (const [key, read] of Object.entries(table)) {
 			const value = given[key];
 			const isSet = value !== undefined && value !== null;
 			if (isSet || required.includes(key as Needed)) values[key] = read(prefix + key, value);
 		}
+
 		return values as Values<Table>;
 	};
 }
@@ -60,8 +63,10 @@ function nearMissOf(key: string, value: unknown, options: readonly string[], tab
 	const inLowerCase = similar.map((option) => option.toLowerCase());
 	const match = closestMatch(word, inLowerCase);
 	if (match === undefined) return undefined;
+
 	const option = similar[inLowerCase.indexOf(match)]!;
 	if (isWithinEditDistance(1, word, match)) return option;
+
 	return attempt(() => table[option]!(option, value), undefined) === undefined ? undefined : option;
 }
 

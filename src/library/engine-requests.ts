@@ -103,11 +103,14 @@ export function readTest(
 	const exponent = wholeNumber(2, limits.MAX_FACTORED_EXPONENT)("exponent", givenExponent);
 	const options = optionsOf(TEST_OPTIONS)("options", givenOptions);
 	checkFitsTransform(exponent);
+
 	const { proof, kind = "PRP", iterations } = options;
 	if (proof === undefined) return { exponent, options };
+
 	if (kind !== "PRP") refuse("kind", '"PRP" for a test with a proof', kind);
 	if (iterations !== undefined) throw new RangeError("proof requires a complete test: omit iterations");
 	if (dataDir === undefined) throw new RangeError("proof requires a working folder: pass dataDir to createEngine()");
+
 	return { exponent, options: { ...options, kind, proof: prepareProof(exponent, proof) } };
 }
 
@@ -139,10 +142,12 @@ export function readFactoring(
 function readMethod(givenSearch: unknown): FactorSearch["method"] {
 	const named = optionsOf({ method })("search", givenSearch).method;
 	if (named !== undefined) return named;
+
 	const fields = optionsOf({ ...TRIAL_SEARCH, ...P_MINUS_ONE_SEARCH })("search", givenSearch);
 	const implied = "b1" in fields || "b2" in fields ? "P-1" : "TF";
 	const foreign = Object.keys(fields).find((name) => !(name in (implied === "TF" ? TRIAL_SEARCH : P_MINUS_ONE_SEARCH)));
 	if (foreign === undefined) return implied;
+
 	throw new RangeError(`search.${foreign} is not an option of ${implied}: omit it, or set search.method`);
 }
 
@@ -160,13 +165,16 @@ function readTrialSearch(exponent: number, fields: unknown): FactorSearch {
 function readPMinusOneSearch(exponent: number, fields: unknown): FactorSearch {
 	const { b1 = "auto", b2 = 0, factoredBits = 0, testsSaved = 1 } = optionsOf(P_MINUS_ONE_SEARCH)("search", fields);
 	checkFitsTransform(exponent);
+
 	if (b1 === "auto") {
 		if (b2 !== 0 && b2 !== "auto") refuse("search.b2", "omitted unless b1 is a number", b2);
 		return { method: "P-1", b1, factoredBits, testsSaved };
 	}
+
 	if (b2 !== "auto" && b2 > b1 && b1 < limits.MIN_B1_WITH_B2) {
 		refuse("search.b1", `at least ${limits.MIN_B1_WITH_B2} if b2 is set`, b1);
 	}
+
 	return { method: "P-1", b1, b2 };
 }
 

@@ -145,6 +145,7 @@ async function testWithProof(
 		await pool.forgetFinishedTests(exponent);
 		result = await pool.test(exponent, { ...request, factorFirst: false });
 	}
+
 	if ("factor" in result || result.proof !== undefined) return result;
 	const problem = `M${exponent} was tested, but its proof could not be written to ${request.proof?.file}`;
 	const remedy =

@@ -39,7 +39,9 @@ export class Listeners {
 			throw new UsageError(`listener must be a function, not ${describeValue(listener)}`);
 		}
 		this.#emitter.on(event, listener);
-		return () => void this.#emitter.off(event, listener);
+		return () => {
+			this.#emitter.off(event, listener);
+		};
 	}
 
 	once<Name extends EventName>(event: Name): Promise<NodeEvents[Name]> {

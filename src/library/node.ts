@@ -97,19 +97,23 @@ export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	if (!isOptionsObject(options)) {
 		throw new UsageError(`options must be an object such as { port: 5001 }, not ${describeValue(options)}`);
 	}
+
 	const { logger: givenLogger, ...properties } = options;
 	const logger = readLogger(givenLogger);
 	const respond = typeof properties["respond"] === "function" ? (properties["respond"] as Respond) : undefined;
 	if (respond !== undefined) properties["respond"] = null;
+
 	const isAnyPort = [0, 0n, "0"].some((zero) => zero === properties["port"]);
 	if (isAnyPort) delete properties["port"];
 	const config = readProperties(NODE_OPTIONS, properties);
+
 	// logLevel and logFormat have no effect here. Earlier releases accepted them, so warn instead of throwing.
 	for (const name of ["logLevel", "logFormat"]) {
 		const isSilentAnyway = properties[name] === "silent" && logger === undefined;
 		if (properties[name] === undefined || isSilentAnyway) continue;
 		process.emitWarning(`${name} has no effect in startNode(): configure a logger, and pass it as \`logger\``);
 	}
+
 	if (!isAnyPort) return start(config, logger, respond);
 	return withFreePort(config.host, (port) => start({ ...config, port }, logger, respond));
 }
@@ -123,10 +127,12 @@ async function start(config: NodeConfig, logger?: Logger, respond?: Respond): Pr
 	const stopped = node.stopped.finally(() => listeners.close());
 	await Promise.race([node.started, stopped]);
 	setImmediate(() => listeners.open());
+
 	const stop = async (): Promise<void> => {
 		node.stop();
 		await stopped;
 	};
+
 	return {
 		get addresses() {
 			return { ...node.addresses() };

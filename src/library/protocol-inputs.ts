@@ -6,17 +6,21 @@ import { isOptionsObject, oneOf, type Reader, refuse, wholeNumber } from "./argu
 
 const message: Reader<Message> = (name, given) => {
 	if (!isOptionsObject(given)) return refuse(name, "a message, as in parseLine(line).message", given);
+
 	const line = attempt(() => JSON.stringify(given), "");
 	const received = readLine(line, READERS);
 	const refuseField = (field: string): never =>
 		refuse(`${name}.${field}`, "as described in docs/protocol/base.md", given[field]);
 	if (received.kind === "message") {
 		// JSON.stringify() turns some objects, such as new Number(2), into valid values, but the core gets the original.
-		for (const [field, value] of Object.entries(received.message)) if (given[field] !== value) refuseField(field);
+		for (const [field, value] of Object.entries(received.message)) {
+			if (given[field] !== value) refuseField(field);
+		}
 		return given as unknown as Message;
 	}
 	if (received.kind === "unknown") return refuse(`${name}.msg_type`, "PING, PONG or PRIME", received.type);
 	if (received.fault.code !== "bad-field") return refuse(name, "plain JSON data", given);
+
 	return refuseField(received.fault.field);
 };
 

@@ -54,6 +54,7 @@ export function createCore(options: CoreOptions): Core {
 		const isValid = typeof value === "number" && value >= 0 && value <= 1;
 		return isValid ? value : refuse("the result of random()", "a number from 0 up to 1", value);
 	};
+
 	const settings = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
 	const node = new BaseNode(settings, { random, refutes: failsQuickCheck, rules: BASE_RULES });
 	return {

@@ -7,6 +7,7 @@ export function trivialTest(exponent: number, kind: TestKind = "LL"): TestResult
 	const factor = algebraicFactor(exponent);
 	if (factor !== null) return { exponent, prime: false, factor, seconds: 0 };
 	if (exponent !== 2) return undefined;
+
 	// The final residue that means "prime" in each kind of test.
 	const residues = {
 		LL: { res64: "0".repeat(16) },

@@ -94,6 +94,7 @@ export class PendingConnections<Item> {
 	enter(item: Item, host: string): Item | undefined {
 		this.hosts.set(item, host);
 		if (this.hosts.size <= this.#limit) return undefined;
+
 		const inBusiestNetworks = largestGroups([...this.hosts.keys()], (other) =>
 			networkOf(this.hosts.get(other)!),
 		).flat();

@@ -20,6 +20,7 @@ interface ConnectOptions {
 export async function connectToAny(hosts: readonly string[], options: ConnectOptions): Promise<Socket> {
 	const { port, timeoutMs, signal, socketOptions } = options;
 	signal.throwIfAborted();
+
 	const { promise, resolve, reject } = Promise.withResolvers<Socket>();
 	const attempts = new Map<Socket, NodeJS.Timeout>();
 	const errors: NodeJS.ErrnoException[] = [];
@@ -27,6 +28,7 @@ export async function connectToAny(hosts: readonly string[], options: ConnectOpt
 	const tryNext = (): void => {
 		const host = untried.shift();
 		if (host === undefined) return;
+
 		const socket = new Socket(socketOptions);
 		attempts.set(
 			socket,
@@ -40,8 +42,10 @@ export async function connectToAny(hosts: readonly string[], options: ConnectOpt
 			isOwnPeer(socket) ? socket.destroy(new Error("ECONNREFUSED")) : resolve(socket),
 		);
 	};
+
 	const pacer = setInterval(tryNext, ATTEMPT_DELAY_MS);
 	signal.addEventListener("abort", () => reject(signal.reason));
+
 	let winner: Socket | undefined;
 	try {
 		tryNext();

@@ -113,6 +113,7 @@ export class ConnectionSlots {
 	add(link: number, { host, isInRoom = false }: Client, nowMs: number): number | undefined {
 		const slot = { link, source: sourceOf(host), network: networkOf(host), isInRoom, openedAtMs: nowMs };
 		this.#slots.set(link, { ...slot, isSilent: true, usefulAtMs: -Infinity, minPingMs: Infinity });
+
 		// Nearby hosts are exempt from the limit on silent links, since they all reconnect together after a restart.
 		const isNearby = isInRoom || reachOf(host) === "private" || isExempt(host, this.#limits);
 		const evicted = isNearby ? undefined : this.#silent.enter(link, host);
@@ -167,6 +168,7 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 function evictableForFairness(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
 	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));
 	if (overdue.length > 0) return overdue;
+
 	const ofLargerGroups = (among: readonly Slot[], grouping: Grouping): Slot[] => {
 		const groups = Map.groupBy(among, (slot) => slot[grouping]);
 		const ownSize = groups.get(newcomer[grouping])?.length ?? 0;
@@ -174,6 +176,7 @@ function evictableForFairness(slots: readonly Slot[], newcomer: Pick<Slot, Group
 			(slot) => groups.get(slot[grouping])!.length > ownSize + 1,
 		);
 	};
+
 	const ofLargerNetworks = ofLargerGroups(slots, "network");
 	const sameNetwork = slots.filter(({ network }) => network === newcomer.network);
 	return ofLargerNetworks.length > 0 ? ofLargerNetworks : ofLargerGroups(sameNetwork, "source");

@@ -72,6 +72,7 @@ const REASONS: Readonly<Record<string, string>> = {
 export function secure(socket: Socket, direction: Direction, key: NetworkKey): Promise<TLSSocket> {
 	const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
 	context ??= createSecureContext(TLS_OPTIONS);
+
 	// Node accepts these options, although its types do not contain them.
 	const serverOptions = { isServer: true, secureContext: context, pskCallback: () => key };
 	const clientOptions = {
@@ -86,6 +87,7 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 		isSecured = true;
 		resolve(secured);
 	});
+
 	// This listener stays after the handshake, because Node does not close the TCP socket under a TLS socket that has
 	// failed.
 	secured.on("error", (error) => {
@@ -94,7 +96,9 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 		// A peer without a key has sent plain text. Let it know why it is refused.
 		if (direction === "accepted" && reason === PEER_HAS_NO_KEY && !isSecured) {
 			socket.end(KEY_REQUIRED_BYTES, () => socket.destroy());
-		} else socket.destroy();
+		} else {
+			socket.destroy();
+		}
 	});
 	socket.on("error", (error) => reject(new Error(reasonOf(error))));
 	socket.on("close", () => reject(new Error(HUNG_UP)));
@@ -129,11 +133,13 @@ export async function checkNetworkKey(
 		const mac = createHmac("sha256", key).update(`gimps-node admission\n${side}\n${binding}`).digest();
 		return Buffer.from([HANDSHAKE_BYTE, ...mac]);
 	};
+
 	stream.write(proofOf(direction));
 	const proof = await readProof(stream);
 	if (proof === undefined) return "timeout";
 	if (proof.length === 0) return HUNG_UP;
 	if (proof.length < PROOF_BYTES || proof[0] !== HANDSHAKE_BYTE) return PEER_HAS_NO_KEY;
+
 	return timingSafeEqual(proof, proofOf(direction === "dialled" ? "accepted" : "dialled")) ? undefined : OTHER_KEY;
 }
 

@@ -27,14 +27,17 @@ export async function hostsToDial(
 	{ bound, learnedFrom, signal }: LookupOptions,
 ): Promise<string[]> {
 	if (!isName(name)) return [name];
+
 	const found = new Set((await resolveName(name, signal)).flatMap(({ address }) => parseHost(address) ?? []));
 	const allowed = [...found].filter((host) => learnedFrom === null || isAllowedFrom(learnedFrom, host));
 	if (allowed.length === 0) throw new Error("EFORBIDDEN");
+
 	// Filter out this node's own addresses, except for the name localhost. There the node is allowed to connect to
 	// itself, so that the protocol notices and warns the user.
 	const mayBeOwn = port === bound?.port && name !== "localhost";
 	const others = allowed.filter((host) => !(mayBeOwn && isListenedAt(host, bound.host)));
 	if (others.length === 0) throw new Error(NAME_OF_THIS_NODE);
+
 	return others;
 }
 

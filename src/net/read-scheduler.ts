@@ -105,10 +105,12 @@ export class ReadScheduler {
 	/** Processes the link's new bytes now, as far as the rules allow, and the rest in later turns. */
 	onReadable(reader: Reader): void {
 		if (this.#waiting.has(reader)) return;
+
 		const nowMs = performance.now();
 		// A new link starts with high priority ("light"), but with no byte allowance saved up.
 		reader.heavyUntilMs ||= nowMs;
 		reader.virtualTimeMs = Math.max(reader.virtualTimeMs, this.#virtualTimeMs);
+
 		const turnEndMs = this.#beginTurn(nowMs) + READ_TURN_MS;
 		const isNext = isLight(reader, nowMs) || (this.#waiting.size === 0 && nowMs >= this.#pausedUntilMs);
 		const isDrained = isNext && nowMs < turnEndMs && this.#serve(reader, nowMs, turnEndMs);
@@ -138,9 +140,11 @@ export class ReadScheduler {
 	#nextTurn(): void {
 		this.#turn = undefined;
 		if (this.#waiting.size === 0) return;
+
 		const startMs = performance.now();
 		const turnEndMs = startMs + READ_TURN_MS;
 		this.#chargeOtherWork(startMs);
+
 		const isPaused = startMs < this.#pausedUntilMs;
 		let nowMs = startMs;
 		for (; nowMs < turnEndMs; nowMs = performance.now()) {
@@ -150,6 +154,7 @@ export class ReadScheduler {
 			this.#beginTurn(startMs);
 			if (this.#serve(reader, nowMs, turnEndMs)) this.#waiting.delete(reader);
 		}
+
 		const pauseMs = Math.max(0, this.#pausedUntilMs - nowMs);
 		this.#pauseTimer ??= setTimeout(() => {
 			this.#pauseTimer = undefined;
@@ -178,6 +183,7 @@ export class ReadScheduler {
 		const othersWaiting = this.#waiting.size - Number(this.#waiting.has(reader));
 		const endMs = othersWaiting === 0 ? turnEndMs : Math.min(nowMs + READ_SLICE_MS, turnEndMs);
 		this.#virtualTimeMs = Math.max(this.#virtualTimeMs, reader.virtualTimeMs);
+
 		const bytesBefore = reader.bytesRead;
 		const { lines, isDrained } = readUntil(reader, endMs);
 		const ms = Math.min(performance.now() - nowMs, lines * MAX_LINE_MS);
@@ -209,13 +215,16 @@ export class ReadScheduler {
 	 */
 	#chargeOtherWork(nowMs: number): void {
 		if (nowMs < this.#cpuQuery.atMs + CPU_QUERY_INTERVAL_MS) return;
+
 		const { user, system } = process.cpuUsage();
 		const cpuMs = (user + system) / 1_000;
 		const otherWorkMs = Math.max(0, cpuMs - this.#cpuQuery.cpuMs - this.#cpuQuery.readMs);
 		this.#cpuQuery = { atMs: nowMs, cpuMs, readMs: 0 };
 		if (!this.#isFlooded) return;
+
 		const pauseMs = FLOOD_PAUSE_FACTOR * otherWorkMs;
 		this.#bucketEmptyAtMs = Math.max(this.#bucketEmptyAtMs, nowMs) + pauseMs;
+
 		const pausedUntilMs = Math.min(nowMs + MAX_PAUSE_MS, Math.max(this.#pausedUntilMs, nowMs) + pauseMs);
 		this.#pausedUntilMs = Math.max(this.#pausedUntilMs, pausedUntilMs);
 	}

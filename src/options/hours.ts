@@ -28,11 +28,13 @@ interface Item {
 
 export function parseHours(text: unknown): Hours {
 	if (typeof text !== "string") throw new Error(EXPECTED);
+
 	const normalized = text
 		.toLowerCase()
 		.replaceAll(/weekends?/g, "sat-sun")
 		.replaceAll(/weekdays?/g, "mon-fri");
 	const items = normalized.split(",").map((item) => parseItem(item.trim()));
+
 	// A period that crosses midnight starts on the given days.
 	const periods = items.flatMap(({ days, from, to }) =>
 		days.map((day) => ({ start: day * DAY_MINUTES + from, length: to - from + (to < from ? DAY_MINUTES : 0) })),
@@ -50,6 +52,7 @@ function parseItem(item: string): Item {
 	if (whole === "" || first < 0 || last < 0 || from >= DAY_MINUTES || to > DAY_MINUTES || from === to) {
 		throw new Error(EXPECTED);
 	}
+
 	const days = Array.from({ length: ((last - first + 7) % 7) + 1 }, (_, index) => (first + index) % 7);
 	return { dayText: /^[a-z-]*/.exec(whole)![0], timeText: /\d.*/.exec(whole)?.[0] ?? "", days, from, to };
 }
@@ -112,6 +115,7 @@ function minutesOf(time: string): number {
 export function nextStart(hours: Hours, weekday: number, time: string): string | undefined {
 	const now = weekday * DAY_MINUTES + minutesOf(time);
 	if (isAllowed(hours, now)) return undefined;
+
 	const wait = Math.min(...hours.periods.map(({ start }) => minutesBetween(now, start)));
 	const at = (now + wait) % WEEK_MINUTES;
 	const clock = clockOf(at % DAY_MINUTES);
@@ -122,7 +126,9 @@ export function nextStart(hours: Hours, weekday: number, time: string): string |
 export function hoursPerDay(hours: Hours | null): number {
 	if (hours === null) return 24;
 	let minutes = 0;
-	for (let minute = 0; minute < WEEK_MINUTES; minute++) if (isAllowed(hours, minute)) minutes++;
+	for (let minute = 0; minute < WEEK_MINUTES; minute++) {
+		if (isAllowed(hours, minute)) minutes++;
+	}
 	return Number((minutes / 60 / 7).toPrecision(3));
 }
 

@@ -24,6 +24,7 @@ export function readProperties<Table extends TypedOptions>(table: Table, propert
 			throw new UsageError(`${excerpt(property)} is not a node option${hint}`);
 		}
 		if (value === undefined) continue;
+
 		try {
 			values[name] = value === null && option.fallback === undefined ? null : option.read(value);
 		} catch (error) {
@@ -31,6 +32,7 @@ export function readProperties<Table extends TypedOptions>(table: Table, propert
 			throw new UsageError(`${property}: ${(error as Error).message}, not ${describeValue(value)}`);
 		}
 	}
+
 	return withPropertyNames(() => readConfig(table, { config: values["config"] ?? undefined }, {}, values));
 }
 

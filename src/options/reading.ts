@@ -92,6 +92,7 @@ export function gatherOptions(
 		const hidesFile = source === environmentName(name) && (fromFile[name] ?? text) !== text;
 		gathered.set(name, { source, text, ...(hidesFile && { hidesFile }) });
 	}
+
 	return gathered;
 }
 
@@ -115,6 +116,7 @@ export function readSecrets(
 			throw new UsageError(`${secret.variable} ${(error as Error).message}: correct it, or unset it`);
 		}
 	}
+
 	return secrets;
 }
 
@@ -151,6 +153,7 @@ export function readConfig<Table extends Options>(
 			throw new UsageError(`--${name} was passed more than once: remove all but one`);
 		}
 	}
+
 	return values as Config<Table>;
 }
 
@@ -182,16 +185,19 @@ function readConfigFile(
 	const source = commandLine["config"] === undefined ? environmentName("config") : "--config";
 	const pathText = toText(commandLine["config"]) ?? variableOf(environment, "config", table["config"]!);
 	if (pathText === undefined) return {};
+
 	const path = parseOption(parse.path, { source, text: pathText });
 	const value = readJsonFile(path);
 	if (typeof value !== "object" || value === null || Array.isArray(value)) {
 		throw new UsageError(`--config: ${path} must contain one JSON object, such as {"port": 5001}`);
 	}
+
 	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
 	if (unknown !== undefined) {
 		const hint = didYouMean(toKebabCase(unknown), Object.keys(table));
 		throw new UsageError(`--config: ${path} contains "${excerpt(unknown)}", which is not an option here${hint}`);
 	}
+
 	const isNested = (option: unknown): boolean =>
 		[option].flat().some((item) => typeof item === "object" && item !== null);
 	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
@@ -200,6 +206,7 @@ function readConfigFile(
 			`--config: "${nested}" in ${path} must be a string, a number, true, false, or a flat list of these`,
 		);
 	}
+
 	// Skip null values, which programs that generate config files often write for unset options.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));
@@ -237,6 +244,7 @@ function explainJson(path: string, text: string, { message }: SyntaxError): stri
 		const at = withoutStrings.search(pattern);
 		if (at !== -1) return `line ${withoutStrings.slice(0, at).split("\n").length} of ${path} ${problem}`;
 	}
+
 	const position = Number(/ at position (\d+)/.exec(message)?.[1] ?? text.length);
 	const before = text.slice(0, position).trimEnd().split("\n");
 	const [line, column] = [`line ${before.length} of ${path}`, (before.at(-1) ?? "").length];
@@ -244,9 +252,11 @@ function explainJson(path: string, text: string, { message }: SyntaxError): stri
 	if (missing !== undefined && /^["\d]/.test(text.slice(position))) {
 		return `${line} lacks a ${missing} at column ${column + 1}: insert one`;
 	}
+
 	if (message.startsWith("Bad escaped character")) {
 		return `${line} has a single backslash at column ${column}: double it`;
 	}
+
 	return `${path} is not valid JSON (${message}): write one object, such as {"port": 5001}`;
 }
 
@@ -299,12 +309,14 @@ export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: re
 		if (SERVICE_ADDRESS.test(text)) return name;
 		if (variables.has(name)) return [];
 		const rest = name.slice(PREFIX.length);
+
 		// Also catch misspellings of the password variable, which would leave the dashboard unprotected.
 		const candidates = [...optionNames, "http-password"];
 		const suggestion = SERVICE_VARIABLE.test(rest)
 			? undefined
 			: closestMatch(rest.toLowerCase().replaceAll("_", "-"), candidates);
 		if (suggestion === undefined) return name;
+
 		throw new UsageError(`${name} in the environment is not an option (did you mean ${environmentName(suggestion)}?)`);
 	});
 }

@@ -90,15 +90,18 @@ const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[/\\])/;
  */
 export const path = parser("string | URL", (given): string => {
 	if (given instanceof URL && given.protocol === "file:") return fileURLToPath(given);
+
 	const text = textOf(given, "a path");
 	const unquoted = withoutQuotes(text);
 	if (unquoted.trim() === "") throw new Error("must be a path");
+
 	// Use an existing path as it is. Earlier releases created a folder literally called ~, and its data must still be
 	// found.
 	if (existsSync(unquoted)) return unquoted;
 	if (/^~[^/\\]/.test(unquoted)) {
 		throw new Error("must begin with / or ~/, because only a shell can expand ~USER");
 	}
+
 	return unquoted.replace(HOME_PREFIX, () => homedir());
 });
 
@@ -229,8 +232,10 @@ export const networkKey = parser("string | URL", (given): NetworkKey => {
 			cause: error,
 		});
 	}
+
 	const key = parseNetworkKey(text.trim());
 	if (key === undefined) throw new Error("must be a complete copy of a file created with gimps-node key");
+
 	return key;
 });
 

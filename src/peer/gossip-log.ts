@@ -112,13 +112,16 @@ export class GossipLog {
 	performed(any: AnyOutput): void {
 		const output = any as NodeOutput;
 		const counts = this.#counts;
+
 		if (output.type === "event" && output.event === "reset") {
 			// The node will find the small primes again. No peer can cause a reset, so a flood stays bounded.
 			this.#limit = new TokenBucket(this.#dependencies.clock.now(), LINE_RATE);
 			this.#largestLogged = 2;
 		}
+
 		if (output.type === "event") return this.#dependencies.log(output.event, output.facts);
 		if (output.type !== "send" && output.type !== "message-received") return;
+
 		const { msg_type } = output.message;
 		if (output.type === "send") {
 			if (msg_type === "PING") counts.pings_sent += output.to.length;
@@ -128,6 +131,7 @@ export class GossipLog {
 			if (msg_type === "PONG") counts.pongs_received++;
 			if (output.duplicate) counts.duplicates++;
 		}
+
 		const line = msg_type === "PRIME" ? this.#waiting.get(output) : undefined;
 		if (line !== undefined) this.#dependencies.log("gossip", line);
 	}
@@ -140,8 +144,10 @@ export class GossipLog {
 		const { data: exponent, msg_originator: originator, msg_id, ttl } = prime;
 		if (ttl === 0 && this.#logged.has(`${originator} ${msg_id}`)) return;
 		if (!this.#mayLog(now, exponent)) return;
+
 		this.#logged.add(`${originator} ${msg_id}`);
 		dropOldest(this.#logged, MAX_REMEMBERED_PRIMES);
+
 		const sends = outputs.filter((output) => isCopyOf(prime, output));
 		const sent_to = sends.flatMap(({ to }) => to.map(({ peer }) => peer)).toSorted((a, b) => a - b);
 		const forwarder = first.type === "send" ? null : prime.msg_forwarder;

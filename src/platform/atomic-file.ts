@@ -30,8 +30,10 @@ export async function writeAtomically(
 ): Promise<void> {
 	const folder = dirname(path);
 	ensureFolder(folder);
+
 	const temporary = `${path}.${process.pid}.tmp`;
 	await rm(temporary, { force: true });
+
 	const file = await open(temporary, "w");
 	try {
 		for await (const piece of pieces) await file.writeFile(piece);
@@ -43,6 +45,7 @@ export async function writeAtomically(
 	} finally {
 		await file.close();
 	}
+
 	if (backupPath !== undefined) await ifPresent(rename(path, backupPath));
 	await rename(temporary, path);
 	await syncFolder(folder);
@@ -83,6 +86,7 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 		rmSync(temporary, { force: true });
 		throw error;
 	}
+
 	if (isDurable) syncFolderSync(dirname(path));
 }
 

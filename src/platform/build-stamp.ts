@@ -19,12 +19,17 @@ export function stampOf(step: string): string {
 export function hashInputs(inputs: readonly string[]): string {
 	const hash = createHash("sha256");
 	const add = (path: string, isFolder: boolean): void => {
-		if (!isFolder) return void hash.update(`\0${path}\0`).update(readFileSync(ROOT + path));
+		if (!isFolder) {
+			hash.update(`\0${path}\0`).update(readFileSync(ROOT + path));
+			return;
+		}
 		for (const entry of readdirSync(ROOT + path, { withFileTypes: true })) {
 			if (!entry.name.startsWith(".")) add(`${path}/${entry.name}`, entry.isDirectory());
 		}
 	};
-	for (const path of inputs) if (existsSync(ROOT + path)) add(path, statSync(ROOT + path).isDirectory());
+	for (const path of inputs) {
+		if (existsSync(ROOT + path)) add(path, statSync(ROOT + path).isDirectory());
+	}
 	return hash.digest("hex");
 }
 

@@ -37,10 +37,12 @@ const helpers = new Set<Helper>();
 export async function resolveName(name: string, signal?: AbortSignal): Promise<LookupAddress[]> {
 	signal?.throwIfAborted();
 	if (isIP(name) !== 0) return [{ address: name, family: isIP(name) }];
+
 	const { promise: givenUp, resolve, reject } = Promise.withResolvers<Answer>();
 	const timer = setTimeout(() => resolve({ name, code: "EAI_AGAIN" }), LOOKUP_TIMEOUT_MS);
 	const onAbort = (): void => reject(signal!.reason);
 	signal?.addEventListener("abort", onAbort);
+
 	try {
 		const { found, code } = await Promise.race([answerFor(name), givenUp]);
 		if (code === undefined) return found!;
@@ -109,6 +111,7 @@ class Helper {
 			stdio: ["ignore", "ignore", "ignore", "ipc"],
 			windowsHide: true,
 		});
+
 		this.#child.on("message", (answer: Answer) => {
 			this.names.delete(answer.name);
 			this.#idleTimer.refresh();

@@ -72,13 +72,16 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 	const parent = dirname(path);
 	const parentObstacle = parent === path ? undefined : obstacleAt(parent, true);
 	if (parentObstacle !== undefined) return parentObstacle;
+
 	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
 	if (isFolder && stats?.isDirectory() === false) {
 		return `${path} is a file where a folder is needed: rename it, or choose another folder`;
 	}
+
 	if (!isFolder && stats?.isDirectory() === true) {
 		return `${path} is a folder where a file is needed: rename the folder`;
 	}
+
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
 	return target === undefined
 		? undefined
@@ -112,6 +115,7 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 function ownerAdvice(path: string): string {
 	const stats = attempt(() => statSync(path), undefined);
 	if (stats === undefined) return dirname(path) === path ? "" : ownerAdvice(dirname(path));
+
 	const user = process.getuid!();
 	if (stats.uid === user) {
 		const [bits, letters] = stats.isDirectory() ? [0o700, "rwx"] : [0o600, "rw"];
@@ -119,8 +123,10 @@ function ownerAdvice(path: string): string {
 		// The file's own permissions are fine, so check its folder's, which renaming and deleting depend on.
 		return stats.isDirectory() ? "" : ownerAdvice(dirname(path));
 	}
+
 	const facts = `: ${path} belongs to user ${stats.uid}, but this process runs as user ${user}`;
 	if (SHARED_FOLDER.test(resolve(path))) return `${facts}; use another folder`;
+
 	// The path may be part of another user's node, which chown would lock out.
 	const remedies = stats.uid === 0 ? "use another folder" : "run it as the owner, use another folder";
 	return `${facts}; ${remedies}, or if this one is meant for gimps-node as user ${user}, run "sudo chown -R ${user} ${shellWord(path)}" (for a Docker bind mount, on the host and with the host's path)`;

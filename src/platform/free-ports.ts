@@ -31,11 +31,13 @@ export function createPortAllocator(
 				const first = lowest + (next++ % rows) * rowLength;
 				const reservation = await tryListen(first + rowLength - 1);
 				if (reservation === undefined) continue;
+
 				reservations.push(reservation.unref());
 				const others = await Promise.all(Array.from({ length: rowLength - 1 }, (_, index) => tryListen(first + index)));
 				for (const server of others) server?.close();
 				if (others.every((server) => server !== undefined)) return first;
 			}
+
 			throw new NoFreePortsError(
 				`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}: ` +
 					"run fewer judges or clusters at once, or check that programs may listen on 127.0.0.1",
@@ -50,7 +52,9 @@ export function createPortAllocator(
 /** A free port to suggest in place of one that is busy or privileged; 0, meaning any port, if none is nearby. */
 export async function freePortNear(unusable: number): Promise<number> {
 	const first = unusable < 1_024 || unusable > 65_000 ? 8_080 : unusable + 1;
-	for (let port = first; port < first + 100; port++) if ((await tryListen(port))?.close() !== undefined) return port;
+	for (let port = first; port < first + 100; port++) {
+		if ((await tryListen(port))?.close() !== undefined) return port;
+	}
 	return 0;
 }
 

@@ -25,6 +25,7 @@ export function lineWriter(file: number, { onLost, onRecovered }: LossEvents): (
 			lost++;
 			return onLost?.();
 		}
+
 		isTorn = false;
 		const lines = lost;
 		lost = 0;

@@ -61,6 +61,7 @@ function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => nu
 		const now = sample();
 		const elapsed = now.all - previous.all;
 		if (elapsed < MIN_LOAD_INTERVAL_MS * now.count) return load;
+
 		load = now.count * (1 - (now.idle - previous.idle) / elapsed);
 		previous = now;
 		return load;
@@ -107,6 +108,7 @@ function namesOfProcess(pid: string): string[] {
 	const [command = "", ...args] = read("cmdline").split("\0");
 	// Kernel threads and processes that have ended have no command line.
 	if (command === "") return [];
+
 	// The kernel keeps 15 bytes of the name of the file that was started, which may be a #! script.
 	const shortName = read("comm").trim();
 	const script = args.find((arg) => !arg.startsWith("-") || /^-[ce]$/.test(arg)) ?? "";

@@ -15,6 +15,7 @@ export function readOutputLines(stream: Readable, onLine: (line: string) => void
 	stream.setEncoding("utf8").on("data", (text: string) => {
 		const pieces = (isAfterCr ? text.replace(/^\n/, "") : text).split(/\r\n|[\r\n]/);
 		isAfterCr = text.endsWith("\r");
+
 		for (const [index, piece] of pieces.entries()) {
 			if (index > 0) {
 				if (line !== null) onLine(line);

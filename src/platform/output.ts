@@ -38,10 +38,13 @@ export function protectOutput(): void {
 		const shared = identityOf(stream) === identityOf(stdout) ? queues.get(stdout) : undefined;
 		queues.set(stream, shared ?? new WriteQueue(stream));
 	}
+
 	makeExpendable(stderr);
 	stdout.on("error", exitOnOutputError);
+
 	const queue = queues.get(stdout);
 	if (queue === undefined) return;
+
 	replaceWrite(stdout, (bytes, done) => {
 		queue.add(bytes);
 		if (queue.isFull) queue.onceEmpty(() => done(queue.error));
@@ -79,8 +82,13 @@ function makeExpendable(stream: Stream, given?: LossEvents): void {
 	stream.on("error", () => {});
 	const queue = queues.get(stream);
 	if (queue === undefined && !isFile(stream)) return;
+
 	const cause = queue === undefined ? "the disk was full" : "the output was not read";
-	const events = given ?? { onRecovered: (lines) => void stream.write(`${cause}: ${lines} lines are missing here\n`) };
+	const events = given ?? {
+		onRecovered: (lines) => {
+			stream.write(`${cause}: ${lines} lines are missing here\n`);
+		},
+	};
 	const write = queue === undefined ? lineWriter(stream.fd, events) : droppingWriter(queue, events);
 	replaceWrite(stream, (bytes, done) => {
 		write(bytes);
@@ -166,6 +174,7 @@ class WriteQueue {
 		this.#timer = undefined;
 		this.#writeWhatFits();
 		if (this.isEmpty) return this.#onEmpty.splice(0).forEach((callback) => callback());
+
 		const delayMs = this.#bytes < bytesBefore ? RETRY_DELAY_MS.min : Math.min(2 * lastDelayMs, RETRY_DELAY_MS.max);
 		this.#timer = setTimeout(() => this.#flush(delayMs), delayMs);
 		if (!this.#keepsProcessAlive) this.#timer.unref();
@@ -190,6 +199,7 @@ class WriteQueue {
 		const handle = handleOf(this.#stream);
 		let finished = 0;
 		handle?.setBlocking(false);
+
 		try {
 			while (finished < this.#chunks.length) {
 				const chunk = this.#chunks[finished]!;

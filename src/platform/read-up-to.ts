@@ -18,6 +18,7 @@ export function readUpTo(path: string, maxMib: number): Buffer {
 			chunks.push(chunk.subarray(0, count));
 			total += count;
 		}
+
 		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
 		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read", path });
 	} finally {

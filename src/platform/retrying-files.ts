@@ -40,10 +40,15 @@ export const rm = fenced(IS_WINDOWS ? withRetries(promises.rm) : promises.rm);
  * disappeared, instead of recreating that folder.
  */
 export function ensureFolder(path: string): void {
-	if (fencesAround(path).length === 0) return void fs.mkdirSync(path, { recursive: true });
+	if (fencesAround(path).length === 0) {
+		fs.mkdirSync(path, { recursive: true });
+		return;
+	}
+
 	const exists = fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 	checkFences(path);
 	if (exists) return;
+
 	// Create one level at a time. If the disk has just been unmounted, a recursive mkdir would recreate the whole path on
 	// the wrong disk.
 	ensureFolder(dirname(path));

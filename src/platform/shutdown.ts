@@ -121,14 +121,17 @@ export async function untilInterrupted<T>(
 	const onSignal = (): void => {
 		if (performance.now() - interruptedAt > DUPLICATE_SIGNAL_MS) process.exit(INTERRUPTED_EXIT_CODE);
 		if (interrupt.signal.aborted) return;
+
 		interruptedAt = performance.now();
 		interrupt.abort();
 		if (slowExitMessage === undefined) return;
+
 		messageTimer = setTimeout(
 			() => process.stderr.write(`${process.stderr.isTTY ? "\n" : ""}${slowExitMessage}\n`),
 			SLOW_EXIT_MS,
 		);
 	};
+
 	onStopSignal(onSignal);
 	try {
 		return await work(interrupt.signal);

@@ -20,8 +20,10 @@ export function slurmJob(): SlurmJob | undefined {
 		const value = Number(process.env[`SLURM_${name}`]);
 		return value >= 1 ? value : undefined;
 	};
+
 	const coresOnHost = count("CPUS_ON_NODE");
 	if (coresOnHost === undefined) return undefined;
+
 	const cores = Math.min(coresOnHost, count("CPUS_PER_TASK") ?? coresOnHost);
 	const memoryMib = count("MEM_PER_NODE") ?? cores * (count("MEM_PER_CPU") ?? Infinity);
 	return { cores, memoryBytes: memoryMib * 2 ** 20, jobsInArray: count("ARRAY_TASK_COUNT") ?? 1 };

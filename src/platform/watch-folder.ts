@@ -12,10 +12,14 @@ const POLL_INTERVAL_MS = 5_000;
  */
 export function watchFolder(folder: string, suffix: string, onChange: () => void): () => void {
 	let timer: NodeJS.Timeout | undefined;
-	const poll = (): void => void (timer ??= setInterval(onChange, POLL_INTERVAL_MS).unref());
+	const poll = (): void => {
+		timer ??= setInterval(onChange, POLL_INTERVAL_MS).unref();
+	};
+
 	const onEvent = (_type: string, name: string | null): void => {
 		if (name === null || name.endsWith(suffix)) onChange();
 	};
+
 	// Fall back on polling if watch() fails. By default, Linux allows each user only 128 watching processes (inotify
 	// instances).
 	const watcher = attempt<FSWatcher | undefined>(() => watch(folder, { persistent: false }, onEvent), undefined);

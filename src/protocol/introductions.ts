@@ -61,7 +61,9 @@ export class Introductions {
 		const { base, outbox } = this.#dependencies;
 		const { message: largest } = base.primes.largest;
 		const messages = new Set([this.#hello, largest, ...this.#introductionsFor(link.peer!)]);
-		for (const message of messages) if (isSigned(message)) outbox.replay(link, message);
+		for (const message of messages) {
+			if (isSigned(message)) outbox.replay(link, message);
+		}
 	}
 
 	/**
@@ -88,6 +90,7 @@ export class Introductions {
 		const messages = base.peers.linked({ except: [peer] }).flatMap((id) => directory.introductionOf(id) ?? []);
 		const candidates = messages.filter((message) => message.msg_forwarder !== peer);
 		if (candidates.length <= MAX_INTRODUCTIONS) return candidates;
+
 		const start = (Math.imul(peer, GOLDEN_RATIO_32) >>> 0) % candidates.length;
 		return [...candidates.slice(start), ...candidates].slice(0, MAX_INTRODUCTIONS);
 	}

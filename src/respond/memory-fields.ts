@@ -31,16 +31,20 @@ function describe(value: unknown, depth: number): string {
 	if (ArrayBuffer.isView(value)) return "<binary data>";
 	if (types.isDate(value)) return new Date(value).toJSON() ?? "Invalid Date";
 	if (depth === 0) return "\u2026";
+
 	const inner = (item: unknown): string => describe(item, depth - 1);
 	if (types.isSet(value)) {
 		return `Set {${list(Set.prototype.values.call(value).map(inner), Reflect.get(Set.prototype, "size", value))}}`;
 	}
+
 	if (types.isMap(value)) {
 		const entries = Map.prototype.entries.call(value).map(([key, item]) => `${inner(key)} => ${inner(item)}`);
 		return `Map {${list(entries, Reflect.get(Map.prototype, "size", value))}}`;
 	}
+
 	const property = (key: string | number): string => describeProperty(value, key, depth - 1);
 	if (Array.isArray(value)) return `[${list(Array.prototype.keys.call(value).map(property), value.length)}]`;
+
 	const keys = Object.keys(value);
 	const properties = keys.values().map((key) => `${key.slice(0, MAX_STRING_LENGTH)}: ${property(key)}`);
 	return `{${list(properties, keys.length)}}`;

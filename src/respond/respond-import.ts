@@ -39,13 +39,16 @@ export async function importAfresh(path: string, sources: SourceFiles, loadMs: n
 	if (stuck !== undefined) {
 		throw new Error(`restart the node to use the new version, because require() has loaded the ES module ${stuck}`);
 	}
+
 	const query = `?load=${++loadCount}`;
 	const url = pathToFileURL(path).href + query;
 	const tried = readFileSync(path);
+
 	if (!(await importEnds(url, loadMs))) {
 		throw new Error("the code outside its functions did not finish running, so the file was not loaded");
 	}
 	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources, loadMs);
+
 	const hooks = module.registerHooks({ resolve: resolveAfresh(query, sources) });
 	return import(url).finally(() => hooks.deregister());
 }
@@ -64,6 +67,7 @@ function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 		const { parentURL = "", conditions } = context;
 		const isOurs = name.endsWith(query) || parentURL.endsWith(query) || loaded.has(parentURL);
 		if (!isOurs || !FILE_SPECIFIER.test(name) || !resolved.url.startsWith("file:")) return resolved;
+
 		const path = fileURLToPath(resolved.url);
 		const url = pathToFileURL(path).href;
 		// Evict the file from require()'s cache, in case an earlier node in this process has loaded it.
@@ -71,6 +75,7 @@ function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 		loaded.add(url);
 		sources.addImport(path);
 		if ([...conditions].includes("require")) return resolved;
+
 		// Preload a CommonJS file with require(). When import() reloads `module.exports = require("./other")`, Node
 		// mistakes the other file for a circular dependency, and does not run it.
 		if (requiring.delete(path)) module.createRequire(path)(path);

@@ -36,6 +36,7 @@ export class Mounts {
 		const { root } = parse(folder);
 		const names = folder.slice(root.length).split(sep);
 		if (this.#mounted.has(root + names[0])) return folder;
+
 		const mountPoint = `/host${root.replaceAll(/\W/g, "")}`;
 		this.#mount(root, mountPoint);
 		return [mountPoint, ...names].join("/");

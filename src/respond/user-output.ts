@@ -79,6 +79,7 @@ export class UserOutput {
 		const group = this.#groups.get(name) ?? { lines: [], rate: new TokenBucket(now, LINE_RATE), omitted: 0 };
 		this.#groups.set(name, group);
 		group.omitted = group.rate.take(now) ? 0 : group.omitted + 1;
+
 		// Consecutive dropped lines share one notice.
 		if (group.omitted > 1) group.lines.pop();
 		group.lines.push({

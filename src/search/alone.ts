@@ -61,15 +61,18 @@ export class SoloSearch {
 	 */
 	handle(input: SoloInput | SharedInput): SoloOutput[] {
 		this.#outputs = [];
-		if (input.type === "search" && "above" in input) this.#start(Math.max(input.above, this.#options.from - 1));
-		else if (input.type === "stop-search") this.#stop();
-		else if (input.type === "tested" && this.#tests.has(input.exponent)) {
+		if (input.type === "search" && "above" in input) {
+			this.#start(Math.max(input.above, this.#options.from - 1));
+		} else if (input.type === "stop-search") {
+			this.#stop();
+		} else if (input.type === "tested" && this.#tests.has(input.exponent)) {
 			this.#tests.set(input.exponent, claimsPrime({ ...input.outcome, exponent: input.exponent }));
 			this.#advance();
 		} else if (input.type === "test-failed" && this.#tests.delete(input.exponent)) {
 			// An exponent whose test has failed must not be skipped, so end the search.
 			this.#endWithoutPrime();
 		}
+
 		return this.#outputs;
 	}
 
@@ -79,15 +82,21 @@ export class SoloSearch {
 	 */
 	#start(above: number): void {
 		if (above >= this.#doneAbove && this.above === null) return;
+
 		const isMovingUp = this.above !== null && above >= this.above;
 		this.#cancelUpTo(isMovingUp ? above : Number.POSITIVE_INFINITY);
+
 		if (above < this.#withoutPrime.above || above > this.#withoutPrime.upTo) {
 			this.#withoutPrime = { above, upTo: above };
 		}
+
 		if (this.#tests.size === 0) this.#candidates = candidatesAbove(this.#withoutPrime.upTo);
 		this.above = above;
 		this.passedUpTo = this.#withoutPrime.upTo;
-		for (const exponent of this.#compositesAhead) if (exponent <= above) this.#compositesAhead.delete(exponent);
+
+		for (const exponent of this.#compositesAhead) {
+			if (exponent <= above) this.#compositesAhead.delete(exponent);
+		}
 		this.#advance();
 	}
 
@@ -95,15 +104,20 @@ export class SoloSearch {
 	#advance(): void {
 		for (const [exponent, isPrime] of this.#tests) {
 			if (isPrime === null) break;
+
 			this.#tests.delete(exponent);
 			this.passedUpTo = exponent;
 			this.#onDone(exponent, isPrime);
+
 			if (isPrime) {
 				this.#stop();
-				return void this.#outputs.push({ type: "found", exponent });
+				this.#outputs.push({ type: "found", exponent });
+				return;
 			}
+
 			this.#withoutPrime.upTo = exponent;
 		}
+
 		const { testsAtOnce, from, to } = this.#options;
 		while (this.#tests.size < testsAtOnce) {
 			const exponent = this.#candidates?.next().value;
@@ -112,12 +126,15 @@ export class SoloSearch {
 			this.#tests.set(exponent, isComposite ? false : null);
 			if (!isComposite) this.#outputs.push({ type: "test", exponent });
 		}
+
 		if (this.#tests.values().next().value === false) return this.#advance();
 		// The search is not over while tests are running, or if this node runs no tests at all. Otherwise no candidates are
 		// left.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
+
 		// A range without an upper bound cannot be completed: the larger exponents remain, but the engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();
+
 		this.#doneAbove = this.above!;
 		this.#stop();
 		this.isDone = true;

@@ -128,12 +128,15 @@ export class JournalSummaries {
 		journal.factors += factored.length;
 		journal.checks += proofsChecked;
 		journal.time = Math.max(journal.time, time);
+
 		for (const exponent of [...tested, ...factored].filter((each) => !this.#withResult.has(each))) {
 			if (this.#withResult.size < MAX_FIRST_TESTS) this.#withResult.set(exponent, journal);
 			else this.#furtherResults++;
 		}
+
 		const firstTests = tested.filter((exponent) => !this.#tests.has(exponent));
 		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
+
 		for (const [index, exponent] of tested.entries()) {
 			this.#addTest(exponent, { key, journal, time, shift: shifts[index]! });
 		}
@@ -141,13 +144,18 @@ export class JournalSummaries {
 
 	delete(keys: readonly string[]): void {
 		if (keys.length === 0) return;
+
 		const journals = new Set(keys.map((key) => this.#byKey.get(key)));
 		for (const key of keys) this.#byKey.delete(key);
+
 		const remains = ({ journal }: PublishedTest): boolean => !journals.has(journal);
 		for (const [exponent, tests] of this.#tests) {
 			if (!tests.every(remains)) this.#setTests(exponent, tests.filter(remains));
 		}
-		for (const [exponent, journal] of this.#withResult) if (journals.has(journal)) this.#withResult.delete(exponent);
+
+		for (const [exponent, journal] of this.#withResult) {
+			if (journals.has(journal)) this.#withResult.delete(exponent);
+		}
 	}
 
 	#addResults(batch: ResultBatch): void {

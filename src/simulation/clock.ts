@@ -22,6 +22,7 @@ export class Clock {
 			heap[index] = heap[parent]!;
 			index = parent;
 		}
+
 		heap[index] = event;
 	}
 
@@ -53,6 +54,7 @@ export class Clock {
 		const first = heap[0]!;
 		const last = heap.pop()!;
 		if (heap.length === 0) return first;
+
 		let index = 0;
 		for (let child = 1; child < heap.length; child = 2 * index + 1) {
 			if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child++;
@@ -60,6 +62,7 @@ export class Clock {
 			heap[index] = heap[child]!;
 			index = child;
 		}
+
 		heap[index] = last;
 		return first;
 	}
@@ -93,6 +96,7 @@ export class Timer {
 		this.#wantedAt = time;
 		this.#callback = callback;
 		if (time >= this.#scheduledAt) return;
+
 		const generation = ++this.#generation;
 		this.#scheduledAt = time;
 		this.#clock.at(time, () => {

@@ -107,20 +107,25 @@ export class Connections {
 		const [host = "", port] = address.split(":");
 		const to = this.hostAt(Number(port));
 		const delayMs = this.random.between(MIN_DELAY_MS, this.maxDelayMs);
+
 		const notifyDialler = (afterMs: number, callback: () => void): void =>
 			this.clock.after(afterMs, () => {
 				if (from.isUp && from.incarnation === incarnation) callback();
 			});
+
 		if (to !== undefined && (this.#isCut(from, to) || this.#isCut(to, from))) {
 			return notifyDialler(DEFAULT_LIMITS.dialTimeoutMs, () => from.dialFailed(address, "timeout"));
 		}
+
 		if (to === undefined || !to.isUp || to.openLinks >= this.maxLinks) {
 			return notifyDialler(2 * delayMs, () => from.dialFailed(address, "refused"));
 		}
+
 		const diallerEnd = this.#createEnd(from, /* isDialler */ true, delayMs);
 		const listenerEnd = this.#createEnd(to, /* isDialler */ false, delayMs);
 		diallerEnd.other = listenerEnd;
 		listenerEnd.other = diallerEnd;
+
 		const { loopback } = this;
 		const diallerHost = loopback ? "127.0.0.1" : `node${from.port}`;
 		this.clock.after(delayMs, () => {
@@ -129,6 +134,7 @@ export class Connections {
 			const remoteAddress = `${diallerHost}:${FIRST_EPHEMERAL_PORT + listenerEnd.link}`;
 			to.opened({ link: listenerEnd.link, direction: "accepted", address: remoteAddress, host: diallerHost, loopback });
 		});
+
 		notifyDialler(2 * delayMs, () => {
 			if (!listenerEnd.open) {
 				this.shut(diallerEnd);
@@ -189,12 +195,15 @@ export class Connections {
 			to.incoming[0]!.at = this.clock.now + RETRANSMIT_MS;
 			return this.#scheduleDelivery(to);
 		}
+
 		const { received } = to.incoming.shift()!;
 		if (to.open && to.isAlive) {
 			if (received === "end") {
 				this.shut(to);
 				to.host.closed(to.link, "ended by peer");
-			} else to.host.received(to.link, received);
+			} else {
+				to.host.received(to.link, received);
+			}
 		} else if (from.open && to.host.isUp) {
 			// The receiving host is up but no longer knows the connection, so the sender gets a TCP reset.
 			this.shut(from);

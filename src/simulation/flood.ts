@@ -42,14 +42,17 @@ export class FloodCounter {
 		this.#flood = flood;
 		from.feed({ type: "rumour", ttl });
 		simulation.advance(MIN_FLOOD_MS);
+
 		// Stop waiting once no new node has been reached for longer than any valid ttl allows. A user's respond function
 		// may forward copies forever.
 		const isEndless = (): boolean => clock.now - flood.lastReachedAt > (MAX_VALID_TTL + 1) * connections.maxHopMs;
 		while (!isEndless() && connections.isInTransit((message) => this.#isCopy(message))) {
 			simulation.advance(connections.maxHopMs);
 		}
+
 		this.#flood = undefined;
 		this.#earlier.add(`${flood.originator}/${flood.id}`);
+
 		const { reached, messages, duplicates, lastReachedAt } = flood;
 		return { reached: reached.size, messages, duplicates, ms: lastReachedAt - startedAt };
 	}
@@ -58,10 +61,13 @@ export class FloodCounter {
 	observe({ node, message, received }: ObservedMessage, now: number): void {
 		const flood = this.#flood;
 		if (flood === undefined || !this.#isCopy(message)) return;
+
 		flood.id ??= message.msg_id;
-		if (received === null) flood.messages++;
-		else if (flood.reached.has(node)) flood.duplicates++;
-		else {
+		if (received === null) {
+			flood.messages++;
+		} else if (flood.reached.has(node)) {
+			flood.duplicates++;
+		} else {
 			flood.reached.add(node);
 			flood.lastReachedAt = now;
 		}

@@ -51,6 +51,7 @@ export class Finds {
 		const { exponent, finder = null, agreed = null, tested = false, messages = [] } = report;
 		const key = exponent === TEST_BROADCAST_EXPONENT ? messages.map(announcementKey)[0] : String(exponent);
 		if (key === undefined) return null;
+
 		const record: FindRecord = this.#records.get(key) ?? { exponent, reports: new Map(), revision: 0 };
 		const before: SeenFind = record.reports.get(node) ?? {
 			exponent,
@@ -71,6 +72,7 @@ export class Finds {
 		};
 		const isSame = after.finder === before.finder && after.agreed === before.agreed && after.tested === before.tested;
 		if (isSame && after.messages.length === before.messages.length) return null;
+
 		record.reports.set(node, after);
 		record.revision = ++this.revision;
 		this.#records.set(key, record);
@@ -120,6 +122,7 @@ export class Finds {
 			const arrival = { ...message, timestamp: received, received: true, peer: from } as const;
 			this.add(to, { exponent, messages: [news ? arrival : { ...arrival, duplicate: true }] });
 		}
+
 		for (const [node, time] of Object.entries(agreed)) {
 			this.add(Number(node), { exponent, finder, agreed: time, tested: tested.includes(Number(node)) });
 		}

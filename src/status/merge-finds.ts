@@ -69,10 +69,12 @@ export function mergePrime(record: FindRecord): Find | null {
 	const accepted = [...record.reports].flatMap(([node, report]) =>
 		report.agreed === null ? [] : { node, ...report, at: report.agreed },
 	);
+
 	// Two nodes may have found the prime at the same time. We credit the one that most nodes name; in a tie the lower id,
 	// as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
+
 	// When choosing the finder, prefer nodes that actually announced the prime. A faulty node may name a mere forwarder
 	// as the finder, including in the PRIMEs that it sends with ttl 0.
 	const messages = [...record.reports.values()].flatMap((report) => report.messages);
@@ -85,6 +87,7 @@ export function mergePrime(record: FindRecord): Find | null {
 		(a, b) => votesFor(b) - votesFor(a) || a - b,
 	);
 	if (finder === undefined) return null;
+
 	// A finder that was restarted may have announced the prime again. We show its first announcement.
 	// The greetings of restarted nodes are no announcement.
 	const first = messages
@@ -92,6 +95,7 @@ export function mergePrime(record: FindRecord): Find | null {
 		.toSorted((a, b) => a.timestamp - b.timestamp)[0];
 	const hops = first === undefined ? [] : hopsOf(record, announcementKey(first));
 	const earliest = Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at));
+
 	// A finder that was reset accepts its own prime again, long after announcing it. In that case, use the earliest
 	// reported time.
 	const acceptedAt = accepted.find(({ node }) => node === finder)?.at ?? earliest;
@@ -157,6 +161,7 @@ function repeatsOf({ reports }: FindRecord, announcement: string, hops: readonly
 			counted.add(key);
 		}
 	}
+
 	return repeats === 0 ? {} : { repeats };
 }
 
@@ -188,6 +193,7 @@ function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): H
 	for (const [node, { messages }] of reports) {
 		for (const message of messages) {
 			if (announcementKey(message) !== announcement) continue;
+
 			const { ttl, timestamp } = message;
 			const isReceipt = message.received === true;
 			const ends = isReceipt ? { from: message.msg_forwarder, to: node } : { from: node, to: message.peer };
@@ -199,6 +205,7 @@ function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): H
 			if (!isReceipt && hop.sent === null) hops.set(key, { ...hop, sent: timestamp });
 		}
 	}
+
 	return [...hops.values()];
 }
 

@@ -68,15 +68,20 @@ export class MessageLog {
 	readonly counts = countersAtStart();
 
 	add(entry: LogEntry): void {
-		if ("error" in entry) this.peers.addViolation(entry.peer ?? null, entry.error, entry.timestamp);
-		else if (entry.received === true) {
+		if ("error" in entry) {
+			this.peers.addViolation(entry.peer ?? null, entry.error, entry.timestamp);
+		} else if (entry.received === true) {
 			this.countReceived(entry.peer, entry.msg_type, entry.duplicate === true, entry.timestamp);
-		} else this.countSent(entry.peer, entry.msg_type);
+		} else {
+			this.countSent(entry.peer, entry.msg_type);
+		}
+
 		if (isPrimeMessage(entry)) this.#addToFinds(entry);
 		const displaced = pushBounded(this.#latest, entry, MAX_ENTRIES);
 		if (displaced !== undefined && isPrimeMessage(displaced)) {
 			pushBounded(this.#olderPrimes, displaced, MAX_OLDER_PRIMES);
 		}
+
 		this.#sequence++;
 		for (const listener of this.#listeners) listener(entry);
 	}
@@ -126,6 +131,7 @@ export class MessageLog {
 		this.resetAt = timestamp;
 		this.#findsSinceReset = new Finds((this.#findsSinceReset ?? this.#finds).revision + 1);
 		this.peers.forgetEvictions();
+
 		this.laterDecisions.clear();
 		this.#restored.length = 0;
 		this.#latest.length = 0;

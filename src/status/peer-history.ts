@@ -58,6 +58,7 @@ export class PeerHistory {
 	#recordOf(peer: number | null): PeerRecord {
 		const record = this.#peers.get(peer);
 		if (record !== undefined) return record;
+
 		const added = {
 			peer,
 			heard: null,
@@ -70,6 +71,7 @@ export class PeerHistory {
 		};
 		this.#peers.set(peer, added);
 		if (this.#peers.size <= MAX_PEERS) return added;
+
 		// Forget the peer that has been silent the longest, so that many short-lived peers do not displace the active ones.
 		const others = [...this.#peers.values()].slice(0, -1);
 		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);

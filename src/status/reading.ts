@@ -20,11 +20,13 @@ export function readState(raw: unknown, clockOffset = 0) {
 	const { links, acquaintances, ...state } = s.parse(NODE_STATE, raw, clockOffset);
 	const id = firstReported(state.id, state.port, 0);
 	const isIdReported = "id" in fields || "port" in fields;
+
 	/** When each peer was last seen. */
 	const peers = new Map<number, number>();
 	for (const [peer, time] of Object.entries(state.peers)) {
 		if (Number.isInteger(Number(peer))) peers.set(Number(peer), time);
 	}
+
 	/** How each peer is connected, by its id. */
 	const ways = new Map(
 		links.filter(({ peer }) => !Number.isNaN(peer)).map((link) => [link.peer, describeLink(link)] as const),

@@ -54,6 +54,7 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 	forgetLostLease(folder);
 	if (options.isRestart === true) await untilFolderIsBack(folder, options);
 	else makeFolder(folder);
+
 	for (let isFirstTry = true; ; isFirstTry = false) {
 		try {
 			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, options);
@@ -96,9 +97,11 @@ async function lockOnce(folder: string, options: LeaseOptions): Promise<FolderLo
 		if (database?.isOpen) database.close();
 		throw explainLockError(error, folder);
 	}
+
 	// If another host has taken the folder over, rmSync() refuses to write there, so the new holder's pid file is
 	// preserved.
 	const removePidFile = (): void => attempt(() => rmSync(pidFile, { force: true }), undefined);
+
 	// On a sudden exit, keep the folder's lease, since compute processes may still be saving. This callback also keeps
 	// `database` from being garbage-collected, which would release the lock.
 	const cancelAtExit = atExit(() => {
@@ -131,6 +134,7 @@ function explainLockError(error: unknown, folder: string): unknown {
  */
 export function isLocked(folder: string): boolean | undefined {
 	if (!existsSync(join(folder, "lock.pid"))) return false;
+
 	let database: DatabaseSync | undefined;
 	try {
 		accessSync(join(folder, "lock.sqlite"), constants.W_OK);

@@ -37,6 +37,7 @@ export function copyDatabase(from: string, to: string): void {
 		if (!isSystemError(error)) throw error;
 		throw new StorageError("unusable", `cannot copy the database: ${explainFileError(error, to)}`);
 	}
+
 	throw new StorageError("unusable", `${from} is changing too fast to be read from this host: try again`);
 }
 
@@ -46,11 +47,13 @@ export function copyDatabase(from: string, to: string): void {
  */
 export function detachDatabase(path: string): void {
 	if (!existsSync(path)) return;
+
 	const copy = `${path}.copy`;
 	try {
 		copyDatabase(path, copy);
 		const suffixes = ["", "-wal"].filter((suffix) => existsSync(copy + suffix));
 		for (const suffix of suffixes) syncFileSync(copy + suffix);
+
 		// Replace the main file first: once SQLite on the other host sees that file replaced, it leaves the write-ahead log
 		// alone.
 		for (const suffix of suffixes) renameSync(copy + suffix, path + suffix);

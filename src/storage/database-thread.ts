@@ -56,6 +56,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 	};
 	const write = (changes: readonly RowChange[]): void => {
 		if (changes.length === 0) return;
+
 		let reply = success(null);
 		try {
 			assertSameFile(path, opened);
@@ -63,11 +64,13 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		} catch (error) {
 			reply = handleError(folder, error);
 		}
+
 		// A "gap" error means that one change has a batch of results whose predecessor is not stored. Retry the changes one
 		// by one, so that only that change fails.
 		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) {
 			return changes.forEach((change) => write([change]));
 		}
+
 		for (const _ of changes) port.postMessage(reply, []);
 		if (store.needsSync) syncTimer ??= setTimeout(sync, SYNC_DELAY_MS);
 	};
@@ -78,6 +81,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 				const chunk = store.records(request.afterId);
 				return port.postMessage(success(chunk), [chunk.records.rows.buffer as ArrayBuffer]);
 			}
+
 			// The request is "close". If this last sync fails, writing the data to the disk is left to the operating system.
 			sync();
 			clearTimeout(syncTimer);
@@ -95,8 +99,9 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 			request !== undefined;
 			request = receiveMessageOnPort(port)?.message
 		) {
-			if (request.type === "write") changes.push(request.change);
-			else {
+			if (request.type === "write") {
+				changes.push(request.change);
+			} else {
 				write(changes.splice(0));
 				answer(request);
 			}

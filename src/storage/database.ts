@@ -59,6 +59,7 @@ export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
 	// Finish replacing a damaged database if an earlier start was killed after renaming it.
 	if (!existsSync(path) && existsSync(`${path}.new`)) swapInNewDatabase(path);
+
 	try {
 		if (existsSync(path)) assertHealthy(path);
 		return openForWriting(path);
@@ -97,6 +98,7 @@ export function openForReading(path: string): DatabaseSync {
 		if (!hasExpectedTables(database)) {
 			throw new StorageError("damaged", `${path} is damaged: its tables are not those of this program`);
 		}
+
 		return database;
 	} catch (error) {
 		database?.close();
@@ -109,11 +111,13 @@ function assertHealthy(path: string): void {
 	if (existsSync(`${path}.is-damaged`)) {
 		throw new StorageError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
 	}
+
 	using database = openForReading(path);
 	// Treat an empty file as damaged: it lost its content in a power cut, or was never written. SQLite would silently
 	// start a new database in it.
 	if (isEmpty(database)) throw new StorageError("damaged", `${path} is damaged: it is empty`);
 	if (statSync(path).size > MAX_CHECKED_BYTES) return;
+
 	const [verdict] = query<[string]>(database, "PRAGMA integrity_check(1)")[0]!;
 	if (verdict !== "ok") throw new StorageError("damaged", `${path} is damaged: ${verdict.replaceAll("\n", " ")}`);
 }
@@ -130,6 +134,7 @@ function openForWriting(path: string): OpenedDatabase {
 	const key = ownKeyIn(folder);
 	const noteLossSql =
 		key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
+
 	const database = openSqlite(path, { timeout: BUSY_TIMEOUT_MS });
 	try {
 		// On macOS only fullfsync empties the cache of the drive. Other systems ignore it.
@@ -157,6 +162,7 @@ function openForWriting(path: string): OpenedDatabase {
 function replaceDamaged(path: string): { readonly movedTo: string; readonly batchCount: number } {
 	const newPath = `${path}.new`;
 	for (const suffix of FILE_SUFFIXES) rmSync(newPath + suffix, { force: true });
+
 	try {
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
@@ -179,7 +185,9 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
  */
 function swapInNewDatabase(path: string): string {
 	const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "")}`;
-	for (const suffix of FILE_SUFFIXES) if (existsSync(path + suffix)) renameSync(path + suffix, movedTo + suffix);
+	for (const suffix of FILE_SUFFIXES) {
+		if (existsSync(path + suffix)) renameSync(path + suffix, movedTo + suffix);
+	}
 	if (existsSync(`${path}.is-damaged`)) renameSync(`${path}.is-damaged`, `${movedTo}.why`);
 	renameSync(`${path}.new`, path);
 	return movedTo;

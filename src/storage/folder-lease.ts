@@ -118,28 +118,33 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 	const { silenceMs, leaseMs } = options.timing ?? LEASE_TIMING;
 	const file = leaseFileIn(folder);
 	removeFence(file);
+
 	const self: Holder = { ...placeOf(folder), pid: process.pid, token: randomUUID(), beats: 0, time: Date.now() };
 	for (;;) {
 		if (create(file, self)) return { isTakenOver: false, release: hold(folder, self, options) };
 		const text = readLease(folder);
 		if (text === undefined) continue;
+
 		const holder = parse(text);
 		if (holder !== undefined && !isBeyondLock(holder, self)) {
 			rmSync(file, { force: true });
 			continue;
 		}
+
 		let latest = await watchLease(folder, text, silenceMs, options.signal);
 		if (latest === text) {
 			const remainingMs = leaseMs - silenceMs;
 			options.onWait?.(describe(holder), Math.round((remainingMs + SETTLE_MS) / 1_000));
 			latest = await watchLease(folder, text, remainingMs, options.signal);
 		}
+
 		if (latest === text) {
 			replace(file, self);
 			await sleep(SETTLE_MS);
 			latest = readLease(folder);
 			if (latest === encode(self)) return { isTakenOver: true, release: hold(folder, self, options) };
 		}
+
 		if (latest !== undefined) {
 			throw new StorageError("in-use", `the data folder ${folder} is in use by ${describe(parse(latest))}`);
 		}
@@ -198,6 +203,7 @@ function isBeyondLock(holder: Holder, here: Place): boolean {
 	const isSameMount = holder.boot === here.boot && holder.device === here.device;
 	if (!isLocalDisk && !isSameMount) return true;
 	const isCopy = holder.folderInode !== here.folderInode;
+
 	// Host names don't matter on a local disk: all containers that use it share one kernel, and so obey the same lock.
 	const isOtherHost = !isLocalDisk && isOnOtherHost(holder, here);
 	return !isCopy && (isOtherHost || holder.lockInode !== here.lockInode);
@@ -254,13 +260,17 @@ function hold(folder: string, self: Holder, options: LeaseOptions): () => void {
 		const before = tenure;
 		if (before !== "taken") tenure = readTenure(fence);
 		if (tenure === before) return tenure;
+
 		missedBeats = 0;
-		if (tenure === "out-of-reach") onAway?.(patienceMs() / 1_000);
-		else if (tenure === "held") reportReturn();
-		else {
+		if (tenure === "out-of-reach") {
+			onAway?.(patienceMs() / 1_000);
+		} else if (tenure === "held") {
+			reportReturn();
+		} else {
 			const successor = attempt(() => parse(readLease(folder)), undefined);
 			lose(`was taken over by ${describe(successor)}, which saw no sign of life from this one`);
 		}
+
 		return tenure;
 	};
 	const currentDevice = (): string => attempt(() => String(statSync(folder, { bigint: true }).dev), device);
@@ -288,6 +298,7 @@ function hold(folder: string, self: Holder, options: LeaseOptions): () => void {
 		const isHeld = look() === "held";
 		attempt(() => rmSync(fence.leaseFile, { force: true }), undefined);
 		opened.close();
+
 		// Unblock writes only if this process still held the lease. If the folder was lost or is unreachable, pending work
 		// must not write to it.
 		tenure = "taken";

@@ -67,13 +67,16 @@ export function hasIdentity(folder: string): boolean {
 /** Loads the node's key, and generates one if it is missing or retired. Throws StorageError if either step fails. */
 export function openIdentity({ folder, whyRetired = () => null, onReport }: IdentityOptions): Identity {
 	makeFolder(folder);
+
 	const path = identityPath(folder);
 	try {
 		if (hasIdentity(folder)) restrictPermissions(path, onReport);
 		else generateKey(path);
+
 		const identity = readIdentity(path);
 		const retired = whyRetired(identity.publicKey);
 		if (retired === null) return identity;
+
 		replaceKey(folder, retired, onReport);
 		return readIdentity(path);
 	} catch (error) {
@@ -85,6 +88,7 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 export function replaceKey(folder: string, reason: Retired, onReport: IdentityOptions["onReport"]): void {
 	const path = identityPath(folder);
 	const explanation = RETIREMENT_MESSAGES[reason](readPublicKey(folder));
+
 	const movedTo = `${path}.${reason}-${new Date().toISOString().replaceAll(":", "")}`;
 	try {
 		renameSync(path, movedTo);
@@ -120,6 +124,7 @@ function readIdentity(path: string): Identity {
 		const remedy = "restore it from a backup, or move it elsewhere to continue with a new key";
 		throw new StorageError("unusable", `cannot use the key ${path}: ${problem}; ${remedy}`);
 	}
+
 	// In a JSON Web Key, x is the public key and d the private one.
 	return {
 		publicKey: jwk.x!,

@@ -60,7 +60,9 @@ export class MergedReader {
 				if (part !== undefined && batch.seq > part.after && batch.seq <= part.last) yield batch;
 			}
 		}
-		for (const [key, batches] of this.#unsigned) if (key === (range.key ?? key)) yield* batches;
+		for (const [key, batches] of this.#unsigned) {
+			if (key === (range.key ?? key)) yield* batches;
+		}
 	}
 
 	close(): void {
@@ -79,9 +81,11 @@ export class MergedReader {
 				parts.set(key, { after, last });
 				this.#lastSeqs.set(key, last);
 			}
+
 			// The key file is missing if only the database was copied.
 			const ownKey = attempt(() => readPublicKey(folder), undefined);
 			if (ownKey !== undefined) this.ownKeys.add(ownKey);
+
 			const unsigned = reader.unsignedBatches();
 			if (unsigned.length > 0) this.#unsigned.set(unsigned[0]!.key, unsigned);
 			for (const { key } of agenda?.mistakes ?? []) this.mistakenKeys.add(key);

@@ -44,6 +44,7 @@ export class DatabaseReader {
 		if (!existsSync(this.#path)) {
 			throw new StorageError("unusable", `there is no database in ${folder} that this user can read`);
 		}
+
 		const mayBeShared = remoteHolder(folder) !== undefined || (process.platform === "linux" && !isOnLocalDisk(folder));
 		try {
 			this.#database = openForReading(mayBeShared || wouldLockOutOwner(this.#path) ? this.#makeCopy() : this.#path);
@@ -64,6 +65,7 @@ export class DatabaseReader {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
 			WHERE p.id > ? AND (p.high >= ? ${mayBeHigher}) AND p.low <= ? AND j.key = coalesce(?, j.key)
 			ORDER BY p.id LIMIT ${BATCHES_PER_QUERY}`;
+
 		let afterId: number | undefined = 0;
 		while (afterId !== undefined) {
 			const rows: Row[] = this.#query(sql, afterId, from, to, key ?? null);

@@ -32,11 +32,14 @@ export function salvage(
 	for (const row of readableBatchRows(database)) {
 		const [_id, _journal, _seq, _low, _high, sum, sig = "", text = ""] = row.map(String);
 		if (checksum({ text, sig }) !== sum) continue;
+
 		const batch = toBatch({ text, sig });
 		const head = heads.get(batch.key) ?? EMPTY_JOURNAL;
 		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
+
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
+
 		// The table "notes" lists the nodes that published false factors, so stored factors normally need no new check. If
 		// that table is damaged, verify the factors again to identify those nodes.
 		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
@@ -86,12 +89,14 @@ function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 		// continuing from that id would loop forever.
 		return Number(row[0]) >= id ? row : "damaged";
 	};
+
 	let id = 1;
 	while (id < Number.MAX_SAFE_INTEGER) {
 		const row = readFrom(id);
 		if (row === "end") return;
-		if (row === "damaged") id = nextReadableId(id, (candidate) => readFrom(candidate) !== "damaged");
-		else {
+		if (row === "damaged") {
+			id = nextReadableId(id, (candidate) => readFrom(candidate) !== "damaged");
+		} else {
 			yield row;
 			id = Number(row[0]) + 1;
 		}
@@ -108,6 +113,7 @@ function nextReadableId(damagedId: number, isReadable: (id: number) => boolean):
 		distance *= 2;
 		if (distance >= Number.MAX_SAFE_INTEGER) return Number.POSITIVE_INFINITY;
 	}
+
 	let bad = damagedId + Math.floor(distance / 2);
 	let good = damagedId + distance;
 	while (good - bad > 1) {
@@ -115,6 +121,7 @@ function nextReadableId(damagedId: number, isReadable: (id: number) => boolean):
 		if (isReadable(middle)) good = middle;
 		else bad = middle;
 	}
+
 	return good;
 }
 

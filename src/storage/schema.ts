@@ -176,6 +176,7 @@ export function readSmallTables(
 		onDamaged(table);
 		return undefined;
 	};
+
 	const notes = new Map(readRows("notes").map(([name, text]) => [name, String(text)]));
 	const { known = [], wrong = [] } = (parseJson("notes", notes.get(NOTES.standing), SHAPES.standing) ?? {}) as Partial<
 		StoredState["standing"]

@@ -53,10 +53,13 @@ export class Symptoms {
 	/** `isFinished` says whether the checker has found that the function passes all required rules. */
 	add({ node, event, value }: MergedEvent, isFinished: boolean): void {
 		const id = node.id!;
-		if (event === "reach" && value["reachable"] === true) this.#unreachable.delete(id);
-		else if (event === "reach") this.#unreachable.add(id);
-		else if (event === "state") this.#addState(id, value["state"] as NodeState, isFinished);
-		else if (event === "message") {
+		if (event === "reach" && value["reachable"] === true) {
+			this.#unreachable.delete(id);
+		} else if (event === "reach") {
+			this.#unreachable.add(id);
+		} else if (event === "state") {
+			this.#addState(id, value["state"] as NodeState, isFinished);
+		} else if (event === "message") {
 			this.#pending.set(id, [...(this.#pending.get(id) ?? []), ...(listOf(value["entries"]) as LogEntry[])]);
 		}
 	}

@@ -31,19 +31,23 @@ const CLUB_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" }
 function App() {
 	const clubMember = clubMemberState();
 	const view = currentView();
+
 	// The URL at which phones join; null if joining is disabled, and undefined if the server has not answered yet or does
 	// not support it.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
 	const assignment = shownAssignment();
 	const reporter = clubMember ?? bestInformed(network.states);
+
 	// Hide the "Search" tab in `cluster --respond`, whose nodes don't share a search. The view's URL still works.
 	const tabs = Object.entries(clubMember === null ? VIEW_TITLES : CLUB_VIEW_TITLES).filter(
 		([name]) => name !== "search" || assignment == null || view === "search",
 	);
+
 	if (network.hasNodeList && network.nodes.length === 0 && network.cluster === null && !isServerLost()) {
 		return <NoNodes />;
 	}
+
 	return (
 		<>
 			<header class="top">

@@ -53,15 +53,18 @@ function startFromUrl(): void {
 		const value = Number(parameters.get(name));
 		return Number.isInteger(value) && value >= min && value <= max ? value : null;
 	};
+
 	const numbers = { ...DEFAULTS, delay: readInteger("delay", ...DELAY_RANGE_MS) ?? DEFAULTS.delay };
 	for (const name of SETTINGS) {
 		numbers[name] = readInteger(name, MENUS[name].values[0], MENUS[name].values.at(-1)!) ?? DEFAULTS[name];
 	}
+
 	const lastId = FIRST_ID + numbers.nodes - 1;
 	const isLink = (link: string): boolean => {
 		const [a = 0, b = 0, ...rest] = link.split("-").map(Number);
 		return rest.length === 0 && FIRST_ID <= a && a < b && b <= lastId;
 	};
+
 	const cut = (parameters.get("cut") ?? "").split(",").filter(isLink);
 	const usesVisitorsFunction = parameters.get("function") === "own" && hasEditedFunction();
 	start({ ...numbers, cut, usesVisitorsFunction }, readInteger("starter", FIRST_ID, lastId) ?? FIRST_ID);
@@ -172,7 +175,9 @@ function followUrl(): void {
 		cluster?.close();
 		cluster = null;
 		draw();
-	} else if (cluster === null || location.hash !== fragmentOf(cluster.settings)) startFromUrl();
+	} else if (cluster === null || location.hash !== fragmentOf(cluster.settings)) {
+		startFromUrl();
+	}
 }
 addEventListener("hashchange", followUrl);
 followUrl();

@@ -19,6 +19,7 @@ const singleFile: Plugin = {
 	generateBundle(_, bundle) {
 		const page = Object.values(bundle).find(({ fileName }) => fileName.endsWith(".html"));
 		if (page?.type !== "asset") throw new Error("there is no page");
+
 		for (const part of Object.values(bundle)) {
 			if (part === page) continue;
 			if (part.type === "chunk" && !part.isEntry) throw new Error(`one file cannot load ${part.fileName} on demand`);
@@ -75,7 +76,9 @@ const bundledFiles: string[] = [];
 
 const listFiles: Plugin = {
 	name: "list files",
-	renderChunk: (_, { moduleIds }) => void bundledFiles.push(...moduleIds),
+	renderChunk: (_, { moduleIds }) => {
+		bundledFiles.push(...moduleIds);
+	},
 };
 
 /**
@@ -90,7 +93,9 @@ const licenses = (isStandalone: boolean): Plugin => ({
 		const page = Object.values(bundle).find(({ fileName }) => fileName.endsWith(".html"));
 		if (isStandalone && page?.type === "asset") {
 			page.source = `${String(page.source)}<!--\n${source.replaceAll("--", "- -")}-->\n`;
-		} else this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
+		} else {
+			this.emitFile({ type: "asset", fileName: "LICENSES.txt", source });
+		}
 	},
 });
 

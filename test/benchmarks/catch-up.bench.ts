@@ -34,12 +34,15 @@ class Pinger {
 			const started = performance.now();
 			const before = this.#peer.received.length;
 			this.#peer.send("PING");
+
 			while (this.isRunning && !this.#peer.received.slice(before).some(({ msg_type }) => msg_type === "PONG")) {
 				await sleep(1);
 			}
+
 			this.latenciesMs.push(performance.now() - started);
 			await sleep(100);
 		}
+
 		this.#peer.close();
 	}
 
@@ -56,6 +59,7 @@ try {
 	const port = await freePorts(2);
 	const full = join(folder, `node-${port}`);
 	mkdirSync(full);
+
 	const source = await openNodeDatabase({ folder: full, onReport: (line) => console.log(line) });
 	const primes = primesBetween(5_000, 17_000_000).slice(0, RECORDS);
 	for (let journal = 0, at = 0; journal < JOURNALS; journal++) {
@@ -65,6 +69,7 @@ try {
 		);
 		await source.write({ batches }, { durable: false });
 	}
+
 	await source.close();
 	const common = ["--data-dir", folder, "--workers", "0", "--http", "0"];
 	const start = (own: number, peers: readonly string[]): Promise<DaemonProcess> => {
@@ -72,10 +77,12 @@ try {
 		processes.push(node);
 		return node.listening();
 	};
+
 	const started = performance.now();
 	await start(port, []);
 	console.log(`a start with a million records: ${Math.round(performance.now() - started)} ms to listening`);
 	await start(port + 1, ["--peers", String(port)]);
+
 	const begun = performance.now();
 	const pingers = [new Pinger(await PlainPeer.dial(port, 5_998)), new Pinger(await PlainPeer.dial(port + 1, 5_999))];
 	const database = new DatabaseSync(join(folder, `node-${port + 1}`, "ledger.sqlite"), { readOnly: true });
@@ -85,6 +92,7 @@ try {
 		await sleep(250);
 		received = counted();
 	}
+
 	console.log(
 		`${received} of ${BATCHES} batches of ${recordsEach} records after ${((performance.now() - begun) / 1_000).toFixed(1)} s`,
 	);

@@ -31,8 +31,10 @@ async function measureSpeed(lab: AttackLab): Promise<number> {
 		});
 		return { done, at: performance.now() };
 	};
+
 	const first = await report();
 	await delay(MEASURE_MS);
+
 	const last = await report();
 	return ((last.done - first.done) / (last.at - first.at)) * 1_000;
 }
@@ -49,8 +51,10 @@ for (const kind of wanted.length > 0 ? wanted : FLOODS) {
 	try {
 		const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5", ...SEARCH], program);
 		await delay(STEADY_AFTER_MS);
+
 		const before = await measureSpeed(lab);
 		process.stdout.write(formatMeasurement(kind, await measureUnderFlood(lab, node.pid, kind)));
+
 		const during = await measureSpeed(lab);
 		process.stdout.write(
 			`the search: ${before.toFixed(0)} squarings a second before, ${((100 * during) / before).toFixed(0)} % of it now\n`,

@@ -11,6 +11,7 @@ function timed<Result>(name: string, work: () => Result, times = 1): Result {
 	const before = process.threadCpuUsage();
 	let result = work();
 	for (let time = 1; time < times; time++) result = work();
+
 	const { user, system } = process.threadCpuUsage(before);
 	console.log(`${name.padEnd(60)} ${((user + system) / 1_000 / times).toFixed(3).padStart(10)} ms`);
 	return result;

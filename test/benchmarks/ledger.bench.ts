@@ -32,11 +32,15 @@ async function measure(folder: string): Promise<void> {
 	let [records, longest] = [0, 0];
 	await database.records((chunk) => {
 		const before = performance.now();
-		for (let at = 1; at < chunk.rows.length; at += PACKED_NUMBERS) if (chunk.rows[at]! > 0) records++;
+		for (let at = 1; at < chunk.rows.length; at += PACKED_NUMBERS) {
+			if (chunk.rows[at]! > 0) records++;
+		}
 		longest = Math.max(longest, performance.now() - before);
 	});
+
 	const end = performance.now();
 	await database.close();
+
 	const peak = process.resourceUsage().maxRSS / 1_024;
 	const ms = (from: number, to: number): string => `${Math.round(to - from)} ms`;
 	console.log(
@@ -46,11 +50,13 @@ async function measure(folder: string): Promise<void> {
 }
 
 const [, self = "", folderToMeasure] = process.argv;
-if (folderToMeasure !== undefined) await measure(folderToMeasure);
-else {
+if (folderToMeasure !== undefined) {
+	await measure(folderToMeasure);
+} else {
 	for (const shape of SHAPES) {
 		const folder = mkdtempSync(join(tmpdir(), "database-"));
 		await fill(folder, shape);
+
 		const { size } = statSync(join(folder, "ledger.sqlite"));
 		console.log(
 			`${shape.batches} batches of ${shape.recordsEach} in ${shape.journals} journals, ${Math.round(size / MIB)} MiB`,

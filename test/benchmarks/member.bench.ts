@@ -64,11 +64,13 @@ class ScriptedJob {
 		const { key } = this.#journal;
 		const plain = connect({ port, host: "127.0.0.1", noDelay: true });
 		await once(plain, "connect");
+
 		const socket = await secure(plain, "dialled", NETWORK_KEY);
 		const sign = (text: string): string => this.#journal.sign(text);
 		const prover = { self: { key, id: idOfKey(key) }, sign, challenge: () => randomBytes(32).toString("base64url") };
 		const keyProof = new KeyProof(prover, { binding: bindingOf(socket)! });
 		let isFetched = false;
+
 		this.#peer = new PlainPeer(socket, idOfKey(key));
 		this.#peer.onMessage = (wire) => {
 			const message = wire as unknown as AnyMessage;
@@ -86,6 +88,7 @@ class ScriptedJob {
 		};
 		this.#send("PING", null);
 		this.#send("HAVE", { heads: [this.head], forks: [], version: SHARED_VERSION });
+
 		const lease = { key, number: 1, cells: [this.#testing - (this.#testing % BLOCK_WIDTH)], seconds: 3_600 };
 		this.#send("LEASE", [{ ...lease, sig: sign(leaseText(lease)) }]);
 		await until("the member has fetched a journal", () => isFetched);

@@ -34,6 +34,7 @@ function usageOf(pid: number): Usage {
 			wakeUps += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(read("status"))![1]);
 		}
 	}
+
 	return { ms, wakeUps };
 }
 
@@ -41,6 +42,7 @@ function usageOf(pid: number): Usage {
 async function withNode<Result>(clone: string, use: (pid: number, port: number) => Promise<Result>): Promise<Result> {
 	const cwd = mkdtempSync(join(tmpdir(), "peer-cost-"));
 	const port = await freePorts(1);
+
 	const program = [process.execPath, join(clone, "bin/gimps-node.js")] as const;
 	const node = new DaemonProcess(["--port", String(port), "--workers", "0"], {
 		program,
@@ -79,15 +81,18 @@ async function relay(pid: number, port: number, atOnce: number): Promise<number>
 		const [sender, last] = [peers[0]!, peers[RECEIVERS]!];
 		await Promise.all(peers.map((peer) => peer.ping()));
 		const before = usageOf(pid);
+
 		for (let sent = 0; sent < PRIMES_PER_GROUP; sent += atOnce) {
 			sender.socket.cork();
 			const primes = Array.from({ length: atOnce }, () => sender.send("PRIME", { ttl: 2, data: 127 }));
 			sender.socket.uncork();
 			await arrivalOf(primes[atOnce - 1]!, last);
 		}
+
 		ms += usageOf(pid).ms - before.ms;
 		for (const peer of peers) peer.close();
 	}
+
 	return (1_000 * ms) / (GROUPS * PRIMES_PER_GROUP);
 }
 

@@ -125,6 +125,7 @@ for (let at = REPORT_EVERY_MS; at <= minutes * 60_000; at += REPORT_EVERY_MS) {
 	const ends = degrees.reduce((sum, degree) => sum + degree, 0);
 	const { user, system } = process.cpuUsage(cpu);
 	cpu = process.cpuUsage();
+
 	const { resident, used } = memory();
 	const share = (user + system) / 1_000 / REPORT_EVERY_MS / nodes;
 	console.log(

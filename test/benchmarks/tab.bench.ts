@@ -35,12 +35,14 @@ async function timeRange(root: string): Promise<number> {
 	const node = new DaemonProcess(["run", ...options.map(([name, value]) => `--${name}=${value}`)], {
 		program: [process.execPath, join(root, "dist/cli/main.js")],
 	});
+
 	const search = async () => ((await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState).search;
 	try {
 		await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
 		const { page } = await openPage(browser, `http://127.0.0.1:${visitors}/?name=Tab`);
 		const start = performance.now();
 		while ((await search()).frontier !== null) await sleep(POLL_INTERVAL_MS);
+
 		const seconds = (performance.now() - start) / 1_000;
 		console.log(`${root}: ${seconds.toFixed(1)} s, ${JSON.stringify((await search()).settled)}`);
 		await page.context().close();

@@ -46,6 +46,7 @@ function recorded(folders: readonly string[]): {
 } {
 	const [first] = folders;
 	if (first === undefined) throw new Error("no node");
+
 	const reader = new DatabaseReader(first);
 	try {
 		const records = [...reader.batches()].flatMap(recordsOf);
@@ -73,12 +74,15 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 			...range,
 		]);
 	});
+
 	try {
 		const ends = await Promise.all(nodes.map((node) => node.ended));
 		const seconds = (performance.now() - started) / 1_000;
+
 		for (const [index, { code }] of ends.entries()) {
 			if (code !== 0) throw new Error(`node ${first + index}: ${nodes[index]?.stderr}`);
 		}
+
 		const times = nodes.flatMap(({ log }) =>
 			log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)),
 		);
@@ -86,7 +90,9 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 		const folders = nodes.map((_, index) => join(folder, `node-${first + index}`));
 		return { seconds, resolvedSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
 	} finally {
-		for (const node of nodes) if (!node.hasEnded) await node.end("SIGKILL");
+		for (const node of nodes) {
+			if (!node.hasEnded) await node.end("SIGKILL");
+		}
 		rmSync(folder, { recursive: true });
 	}
 }
@@ -107,12 +113,14 @@ for (let round = 1; round <= Number(values.rounds); round++) {
 		const before = childSeconds();
 		const { seconds, resolvedSeconds, records, exponents, tests } = await runNodes(count);
 		if (count === counts[0]) base = seconds;
+
 		const ratio = (seconds / (base ?? seconds)).toFixed(3);
 		const busy = (childSeconds() - before).toFixed(1);
 		console.log(
 			`${count} node${count === 1 ? "" : "s"}: ${seconds.toFixed(1)} s (${ratio}), resolved after ${resolvedSeconds.toFixed(1)} s; ` +
 				`processor ${busy} s; ${records} records, ${tests} tests of ${exponents} exponents`,
 		);
+
 		if (values.apart && count > 1) {
 			const apart = (await runNodes(count, { isApart: true })).seconds / count;
 			console.log(

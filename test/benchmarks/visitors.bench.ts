@@ -46,12 +46,16 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 	const key = publicKey.export({ format: "jwk" }).x!;
 	const id = idOfKey(key);
 	const hashOf = (text: string): string => hash("sha256", text, "base64url");
+
 	const sockets = new Map<number, WebSocket>();
 	const batches = new Map<string, Batch>();
 	let last = 0;
 	let timer: NodeJS.Timeout | undefined;
 	let feed: (input: Input) => void = () => {};
-	const later = (input: Input): void => void setImmediate(() => feed(input));
+	const later = (input: Input): void => {
+		setImmediate(() => feed(input));
+	};
+
 	const ignore = (): void => {};
 	const dial = ({ address }: Extract<Output, { readonly type: "dial" }>): void => {
 		const link = ++last;
@@ -67,6 +71,7 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			feed(isOpen ? { type: "closed", link, reason: "closed" } : { type: "dial-failed", address, reason: "refused" }),
 		);
 	};
+
 	const { driver } = startNode(
 		{
 			id,
@@ -96,7 +101,9 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 					clearTimeout(timer);
 					timer = setTimeout(wake, Math.min(60_000, Math.max(0, time - performance.timeOrigin - performance.now())));
 				},
-				after: (forMs, call) => void setTimeout(call, forMs),
+				after: (forMs, call) => {
+					setTimeout(call, forMs);
+				},
 			},
 			connections: {
 				dial,
@@ -143,6 +150,7 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			observer: { performed: ignore, write: ignore },
 		},
 	);
+
 	feed = (input) => driver.feed(input);
 	return () => {
 		driver.stop();
@@ -169,6 +177,7 @@ try {
 		(await Promise.all(ids.map(linksOf))).every((links) => links >= 3),
 	);
 	await sleep(WARM_UP_MS);
+
 	/**
 	 * Shares of a core: of the node with all visitors, of the other nodes on average, and of the
 	 * process that runs the cluster.
@@ -178,32 +187,39 @@ try {
 		const before = all.map(cpuSecondsOf);
 		const begun = performance.now();
 		await sleep(SECONDS * 1_000);
+
 		const shares = all.map(
 			(pid, index) => (cpuSecondsOf(pid) - before[index]!) / ((performance.now() - begun) / 1_000),
 		);
 		const others = shares.slice(1, -1);
 		return [shares[0]!, others.reduce((sum, share) => sum + share, 0) / others.length, shares.at(-1)];
 	};
+
 	const show = (what: string, shares: readonly number[]): void => {
 		const [one, others, supervisor] = shares.map((share) => `${(100 * share).toFixed(1)} %`.padStart(7));
 		console.log(
 			`${what.padEnd(20)} the node ${one}   each other node ${others}   the cluster's own process ${supervisor}`,
 		);
 	};
+
 	const without = await measure();
 	show("without visitors", without);
+
 	const tabs = Array.from({ length: TABS }, (_, index) => {
 		const others = ids.slice(0, -1).toSorted(() => Math.random() - 0.5);
 		return openTab(`ws://127.0.0.1:${visitors}/`, [busy, ...others.slice(0, 2)], `tab${index}`);
 	});
+
 	await sleep(WARM_UP_MS);
 	console.log(
 		`${await linksOf(busy)} links at the node, ${(await Promise.all(ids.map(linksOf))).reduce((sum, links) => sum + links, 0)} in all`,
 	);
+
 	const withThem = await measure();
 	show(`with ${TABS} visitors`, withThem);
 	for (const close of tabs) close();
 	await sleep(WARM_UP_MS);
+
 	const after = await measure();
 	show("without them again", after);
 	show(

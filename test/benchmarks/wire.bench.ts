@@ -82,9 +82,11 @@ class BenchNode {
 					to.map(({ link }) => link),
 					message,
 				);
-			} else if (output.type === "trust") this.transport.trust(output.link);
-			else if (output.type === "close-link") this.transport.hangUp(output.link, output.reason);
-			else if (output.type === "fault") {
+			} else if (output.type === "trust") {
+				this.transport.trust(output.link);
+			} else if (output.type === "close-link") {
+				this.transport.hangUp(output.link, output.reason);
+			} else if (output.type === "fault") {
 				throw new Error(`the benchmark's own messages violate the protocol: ${output.fault.code}`);
 			}
 		}
@@ -126,6 +128,7 @@ async function compare(name: string, traffic: Traffic): Promise<void> {
 		bareLines++;
 		onBareLine();
 	});
+
 	const times: { ours: number; bare: number; memory: number }[] = [];
 	for (let round = 0; round < ROUNDS; round++) {
 		const goal = (round + 1) * MESSAGES;
@@ -139,9 +142,11 @@ async function compare(name: string, traffic: Traffic): Promise<void> {
 			memory: inMemory(traffic, round),
 		});
 	}
+
 	const ours = median(times.map((time) => time.ours));
 	const other = median(times.map((time) => time.bare));
 	const memory = median(times.map((time) => time.memory));
+
 	console.log(name);
 	console.log(`  this node         ${rate(ours)}`);
 	console.log(`  bare, same socket ${rate(other)}  ratio ${(other / ours).toFixed(2)}`);
@@ -160,6 +165,7 @@ function inMemory(traffic: Traffic, round: number): number {
 		rest = lines.pop() ?? "";
 		for (const line of lines) JSON.parse(line);
 	}
+
 	const { user, system } = process.threadCpuUsage(before);
 	return (user + system) / MESSAGES;
 }
@@ -172,8 +178,10 @@ async function idleBytes(): Promise<number> {
 	sendCommand({ type: "idle", port, peers: IDLE_PEERS });
 	await new Promise<void>((resolve) => (node.onLine = () => node.lines === IDLE_PEERS && resolve()));
 	for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+
 	const after = memoryBytes();
 	await node.transport.stop();
+
 	const heap = (after.heap - before.heap) / IDLE_PEERS;
 	const resident = (after.resident - before.resident) / IDLE_PEERS;
 	console.log(
@@ -188,6 +196,7 @@ async function unreadBytes(): Promise<number> {
 	const { port } = await node.transport.listen();
 	sendCommand({ type: "never-read", port });
 	while (node.opened === 0) await new Promise((resolve) => setImmediate(resolve));
+
 	const before = memoryBytes();
 	let maxQueued = 0;
 	let cost = 0;
@@ -209,6 +218,7 @@ async function unreadBytes(): Promise<number> {
 		maxQueued = Math.max(maxQueued, queuedBytes);
 		if (sent % 100 === 0) await new Promise((resolve) => setImmediate(resolve));
 	}
+
 	console.log(
 		`a stalled peer     ${kib(maxQueued)} queued at most (cap ${kib(DEFAULT_LIMITS.linkQueueLimitBytes)}), ${kib(cost)} of heap and buffers; then: ${node.closeReason}`,
 	);

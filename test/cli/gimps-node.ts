@@ -50,6 +50,7 @@ export function runGimpsNode(
 	let out = "";
 	let stderr = "";
 	let interrupted = false;
+
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
 	child.stderr.setEncoding("utf8").on("data", (text: string) => {
 		stderr += text;

@@ -13,6 +13,7 @@ const PRINT_LOADED = preloadArgs(`import { registerHooks } from "node:module";
 test("status loads no other command and no package, also with a node's options in the environment", async () => {
 	const env = { GIMPS_NODE_DATA_DIR: bed.folder(), GIMPS_NODE_PEERS: "5002", GIMPS_NODE_WORKERS: "1" };
 	await bed.node(["--data-dir", env.GIMPS_NODE_DATA_DIR]);
+
 	const status = bed.run(["status"], { env, program: [process.execPath, ...PRINT_LOADED, CLI] });
 	expect((await status.ended).code).toBe(0);
 	expect(status.stderr).toContain("/status.js");

@@ -6,6 +6,7 @@ it("counts down if the estimates agree, ignores a single wrong one, and follows 
 	expect(remaining.update(0, 600)).toBe(600);
 	expect(remaining.update(60, 540)).toBeCloseTo(540);
 	expect(remaining.update(64, 9_900)).toBeLessThan(1_200);
+
 	for (let now = 65; now < 365; now++) remaining.update(now, 9_900 - now);
 	expect(remaining.update(365, 9_535)).toBeGreaterThan(9_000);
 	expect(remaining.update(100_000, 0)).toBeCloseTo(0);

@@ -24,6 +24,7 @@ it("damage in the journal of another key does not put the node's own key at risk
 	const folder = temporaryFolder();
 	const open = () => openNodeDatabase({ folder, onReport: ignore, hasThread: false });
 	const database = await open();
+
 	const identity = openIdentity({ folder, onReport: ignore });
 	const own = { key: identity.publicKey, seq: 1, prev: "", time: 1, records: [residue(5_009)] };
 	const hashed = { batch: { ...own, sig: identity.sign(batchText(own)) }, hash: hashText(batchText(own)) };
@@ -33,6 +34,7 @@ it("damage in the journal of another key does not put the node's own key at risk
 		using file = new DatabaseSync(join(folder, "ledger.sqlite"));
 		file.exec("UPDATE pages SET text = replace(text, '2001', '2003') WHERE id = 3");
 	}
+
 	const salvaged = await open();
 	await salvaged.close();
 	expect(salvaged.restored.journals).toMatchObject([{ key: identity.publicKey, seq: 1 }, { seq: 1 }]);
@@ -51,6 +53,7 @@ it("a piece that this node could not write is not taken for a wrong file of its 
 	});
 	const hash = hashText("aaabbb");
 	writeFileSync(join(folder, `${hash}.part`), "aaa");
+
 	// ENOENT stands in for ENOSPC.
 	renameSync(folder, away);
 	proofs.storePiece(hash, 3, Buffer.from("bbb").toString("base64url"));
@@ -64,6 +67,7 @@ it("a damaged known.sqlite is not left open", async ({ skip }) => {
 	skip(process.platform !== "linux", "only Linux lists the open files of a process");
 	const dataDir = temporaryFolder();
 	writeFileSync(join(dataDir, "known.sqlite"), "x".repeat(5_000));
+
 	const lists = new KnownLists({ config: { "data-dir": dataDir, from: 2, to: null }, onFailure: ignore } as never);
 	const before = readdirSync("/proc/self/fd").length;
 	for (let poll = 0; poll < 50; poll++) await lists.read();

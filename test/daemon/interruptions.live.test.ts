@@ -31,11 +31,15 @@ it("after a suspension, a lease that is held has not expired", { tags: "long" },
 it("after a suspension, the speed of other nodes is still right", () => {
 	let now = Date.now();
 	vi.useFakeTimers({ toFake: ["Date"], now: now + 8 * 3_600_000 });
-	onTestFinished(() => void vi.useRealTimers());
+	onTestFinished(() => {
+		vi.useRealTimers();
+	});
+
 	const recorder = new EventRecorder(
 		() => {},
 		() => now,
 	);
+
 	// One test a second, for an hour.
 	for (let seq = 1; seq <= 720; seq++) {
 		now += 5_000;
@@ -50,10 +54,12 @@ it("the database works again after the system could not look at its file", async
 	const [path, away] = [join(folder, "ledger.sqlite"), join(folder, "away")];
 	const database = await openNodeDatabase({ folder, onReport: () => {} });
 	onTestFinished(() => database.close());
+
 	// ELOOP stands in for EIO, ESTALE and EACCES.
 	renameSync(path, away);
 	symlinkSync(path, path);
 	await expect(database.write({ peers: [] })).rejects.toThrow();
+
 	renameSync(away, path);
 	await database.write({ peers: [] });
 });
@@ -65,6 +71,7 @@ it(
 		const dataDir = bed.folder();
 		const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir });
 		onTestFinished(() => engine.close());
+
 		const run = (seconds: number): Promise<Input> =>
 			new Promise((feed) => {
 				const onFailure = expect.unreachable as never;
@@ -80,6 +87,7 @@ it(
 					onFailure,
 				}).test(9_689);
 			});
+
 		expect(await run(100)).toHaveProperty("outcome.proof");
 		expect(await run(50)).toHaveProperty("outcome.proof");
 	},

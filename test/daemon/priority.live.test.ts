@@ -38,6 +38,7 @@ it("checks a small claim without a process, and a larger one at normal priority"
 	peer.send("PRIME", { data: 4_423 });
 	await node.logged("largest prime", { exponent: 4_423 });
 	expect(node.priorities()).toEqual([]);
+
 	// The process lowers its priority before it reports anything, and outlives its test by two seconds.
 	const seen = new Set<number>();
 	peer.send("PRIME", { data: 44_497 });

@@ -19,6 +19,7 @@ const ignore = (): void => {};
 async function lockedNode() {
 	const [dataDir, port] = [temporaryFolder(), await freePorts()];
 	await (await startNode({ dataDir, port, workers: 0 })).stop();
+
 	const lock = new DatabaseSync(join(dataDir, `node-${port}`, "ledger.sqlite"));
 	onTestFinished(() => lock.close());
 	lock.exec("BEGIN IMMEDIATE");
@@ -30,19 +31,24 @@ it("a peer that connects while the HTTP server opens is greeted with the stored 
 	const database = await openNodeDatabase({ folder: join(dataDir, `node-${port}`), onReport: ignore });
 	await database.write({ primes: [{ exponent: 127, finder: 1, message: null, isTested: true }] });
 	await database.close();
+
 	const starting = startNode({ dataDir, port, http: port + 1, workers: 0 });
 	let socket;
 	do socket = connect(port, "127.0.0.1");
 	while (await once(socket, "connect").then(ignore, () => sleep(2, true)));
+
 	let received = "";
 	socket.on("data", (data) => (received += String(data)));
+
 	const ping = (msg_id: number) =>
 		`${JSON.stringify({ msg_type: "PING", msg_id, msg_forwarder: 7, msg_originator: 7, ttl: 0, data: null })}\n`;
 	socket.write(ping(1));
+
 	const node = await starting;
 	onTestFinished(() => node.stop());
 	socket.write(ping(2));
 	await expect.poll(() => received.match(/PONG/g)?.length).toBe(2);
+
 	socket.destroy();
 	expect(received).toContain('"data":127');
 });
@@ -50,10 +56,21 @@ it("a peer that connects while the HTTP server opens is greeted with the stored 
 it("a --respond file that is saved while the node starts is reloaded", async () => {
 	const file = join(temporaryFolder(), "respond.mjs");
 	writeFileSync(file, "export default () => [];");
+
 	const first = await readRespond(file);
 	writeFileSync(file, "export default () => []; // changed");
+
 	const lines: string[] = [];
-	withReloading(first, file, { write: (name) => void lines.push(name) }, () => false);
+	withReloading(
+		first,
+		file,
+		{
+			write: (name) => {
+				lines.push(name);
+			},
+		},
+		() => false,
+	);
 	await expect.poll(() => lines).toEqual(["respond-reloaded"]);
 });
 
@@ -72,10 +89,12 @@ it("imported factors that could not be stored are published after a restart", { 
 	const store = new KnownStore(options.dataDir);
 	await store.add("list", 0, ReadableStream.from([{ exponent: 20_021, factor: "24769300487" }]));
 	store.close();
+
 	const first = await startNode({ ...options, workers: 0 });
 	await first.once("keeping-failed");
 	await first.stop();
 	lock.exec("ROLLBACK");
+
 	await using second = await startNode({ ...options, workers: 0 });
 	await expect.poll(() => second.status().search.records, { timeout: 2_500 }).toBe(1);
 });

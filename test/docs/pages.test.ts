@@ -83,6 +83,7 @@ it("docs/protocol/extensions.md has the code and an example of the weight that n
 	const [, code] = /```js\s([^`]*)```/.exec(text)!;
 	const weights = ["A", "B"].map((key) => weight(fnv1a(key), 300_072).toFixed(3));
 	expect(text).toContain(`300,072 would be ${weights.join(" and ")}`);
+
 	const key = "dJuoduXsFHOmNYmac5PxNCMUYB-IB08V3GQ1L28L06Q";
 	expect(runInNewContext(`${code} weight(fnv1a(key), 160e6)`, { key })).toBe(weight(fnv1a(key), 160e6));
 });

@@ -38,7 +38,9 @@ function shapeOf(line: string): string {
 
 async function start(command: string): Promise<Terminal> {
 	const terminal = await openTerminal(command);
-	onTestFinished(async () => void (await terminal.interrupt()));
+	onTestFinished(async () => {
+		await terminal.interrupt();
+	});
 	return terminal;
 }
 
@@ -108,6 +110,7 @@ async function followCluster(command: string, nodes: number): Promise<void> {
 	const cluster = await start(`GIMPS_NODE_GENERATE_EVERY=600 ${command}`);
 	await cluster.shows(new RegExp(`${nodes} nodes, all healthy`));
 	await expectCalmDashboard(await openDashboard(), nodes);
+
 	const text = await cluster.shows(/^(?![^]*\d+ of \d+ agree)[^]*all agree/);
 	expect(text).not.toMatch(/--forget-peers|\d{10}/);
 	await expectCalmTerminal(cluster);
@@ -124,6 +127,7 @@ describe("the README", skipFor(labSkipReason() ?? noTmux ?? noBrowser), () => {
 		folder = bed.folder();
 		const bin = bed.folder();
 		lab = await NetworkLab.open(["lab1"], join(bin, "hosts"));
+
 		const addProgram = (name: string, words: readonly string[]): void =>
 			writeFileSync(join(bin, name), `#!/bin/sh\nexec '${words.join("' '")}' "$@"\n`, { mode: 0o755 });
 		addProgram("gimps-node", [process.execPath, CLI]);
@@ -200,9 +204,11 @@ describe("the README", skipFor(labSkipReason() ?? noTmux ?? noBrowser), () => {
 		test("the first machine of a LAN", async () => {
 			const node = await start(block("--lan")[0]!);
 			await node.shows(/lab1:5001 is this node/);
+
 			// This prime is credited to the id that --lan gives the node, which later screens must not show.
 			if (round === "first") await node.shows(/found 2\^/);
 			await expectCalmTerminal(node);
+
 			await status();
 			expect(await run("gimps-node status --addresses")).not.toMatch(/:9 /);
 		});
@@ -218,8 +224,10 @@ describe("the README", skipFor(labSkipReason() ?? noTmux ?? noBrowser), () => {
 				`${JSON.parse(line).msg}: ${Object.keys(JSON.parse(line))
 					.filter((key) => !key.includes("_label"))
 					.join()}`;
+
 			const logged = () => readFileSync(join(folder, "5001.log"), "utf8").trimEnd().split("\n").map(fieldsOf);
 			await expect.poll(logged).toEqual(expect.arrayContaining(block('"msg":"gossip"').map(fieldsOf)));
+
 			await (await start(block("pino-pretty")[0]!)).shows(/INFO/);
 			const [trace] = block("jq -sc", readFileSync(`${ROOT}docs/running/monitoring.md`, "utf8"));
 			const tracedNodes = async () => new Set((await run(trace!)).match(/(?<="node":)\d+/g));

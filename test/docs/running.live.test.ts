@@ -48,6 +48,7 @@ describe("the commands of", skipFor(skipReason), () => {
 		expect(await run(find("gimps-node status"))).toContain("Largest prime");
 		expect(await run(find("status --node"))).toContain("This node      5002 Robinson");
 		expect(text).toContain(`\`\`\`\n${await run(find("gimps-node pause"))}\`\`\``);
+
 		await run(find("gimps-node resume"));
 		await run(find("gimps-node leave"));
 		expect(await node.exitCode).toBe(0);
@@ -65,9 +66,11 @@ describe("the commands of", skipFor(skipReason), () => {
 		await run(find("gimps-node key"));
 		await start(find("gimps-node dht")).prints("49737");
 		await run("umask 077 && echo secret > password.txt && cp club.key password.txt ../lab2");
+
 		const command = `${find("gimps-node --join")} ${find("--http-allow")}`;
 		for (const host of HOSTS) await start(command.replace("NAME", host), host).prints("table reached");
 		await start(find("gimps-node dashboard")).prints("8090");
+
 		const peerCounts = async () => {
 			const lines = await run("gimps-node status --json --http 8090 --http-password-file password.txt");
 			return lines.match(/^\{.*/gm)?.map((line) => Object.keys(JSON.parse(line).peers).length);
@@ -128,10 +131,12 @@ describe("the commands of", skipFor(skipReason), () => {
 test("the commands of services.md install and remove the service of an ordinary user", async ({ skip }) => {
 	const reason = systemdSkipReason();
 	if (reason !== undefined) skip(reason);
+
 	const { find } = readGuide("services");
 	const machine = new SystemdMachine();
 	onTestFinished(() => machine.close());
 	await machine.boot();
+
 	const run = async (part: string) => (await machine.run("member", `GIMPS_NODE_NICE=0 ${find(part)}`)).out;
 	expect(await run("--service")).toContain("The service is running");
 	expect(await run("gimps-node status")).toContain("5001 Cole");
@@ -180,6 +185,7 @@ async function openGuide(name: string) {
 		const shell = spawn(file, args, { env, stdio: ["ignore", "pipe", "pipe"] });
 		let output = "";
 		for (const stream of [shell.stdout, shell.stderr]) stream.on("data", (data) => (output += data));
+
 		const lastWords = () => (shell.exitCode === null ? undefined : output);
 		return {
 			output: () => output,

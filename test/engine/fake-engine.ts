@@ -162,6 +162,7 @@ export class FakeEngine implements Engine {
 	): Promise<JobResult> {
 		if (this.#closed) return Promise.reject(new EngineError("the engine is closed"));
 		if (options.signal?.aborted) return Promise.reject(options.signal.reason);
+
 		const { promise, resolve, reject } = Promise.withResolvers<JobResult>();
 		const job: Job = {
 			exponent,
@@ -234,8 +235,10 @@ function smallestFactor(exponent: number, search: FactorSearch): FactorResult {
 	for (let q = 2 * exponent + 1; factor === null && q < 2 ** bits; q += 2 * exponent) {
 		if (((1n << BigInt(exponent)) - 1n) % BigInt(q) === 0n) factor = String(q);
 	}
+
 	const outcome = { exponent, factor, seconds: 0 };
 	if (search.method === "TF") return { method: "TF", from: search.from ?? Math.log2(2 * exponent), bits, ...outcome };
+
 	return {
 		method: "P-1",
 		...(search.b1 === "auto"

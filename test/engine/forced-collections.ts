@@ -7,6 +7,8 @@ import { beforeAll, vi } from "vitest";
 export function disableForcedCollections(): void {
 	beforeAll(() => {
 		vi.stubGlobal("gc", () => {});
-		return () => void vi.unstubAllGlobals();
+		return () => {
+			vi.unstubAllGlobals();
+		};
 	});
 }

@@ -27,12 +27,15 @@ test("the benchmark process ends when its command is terminated", async ({ skip,
 	skip(!HAS_PROC, "needs /proc");
 	const bed = new TestBed();
 	onTestFinished(() => bed.close());
+
 	// Measuring all of these would take far longer than the test may.
 	const command = bed.run(["bench", "--exponents", Array(5_000).fill(9_689).join()]);
 	await until("it has measured one", () => command.stdout.includes("9689"));
+
 	const children = descendants(command.child.pid!);
 	onTestFinished(() => signalAll(children.filter(isAlive), "SIGKILL"));
 	expect(children).not.toEqual([]);
+
 	command.child.kill("SIGTERM");
 	await until("its children have ended", () => !children.some(isAlive));
 });

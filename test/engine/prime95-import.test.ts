@@ -15,7 +15,9 @@ describe("unfinished work of Prime95 in a folder", () => {
 	const options = () => ({
 		folder,
 		dataDir: join(folder, "gimps-data"),
-		log: (line: string) => void logged.push(line),
+		log: (line: string) => {
+			logged.push(line);
+		},
 	});
 	const saved = () => new SaveStore(join(folder, "gimps-data", "tests"), `M${P}-prp`, expect.unreachable);
 	const put = (name: string, content: Uint8Array): void => writeFileSync(join(folder, name), content);
@@ -32,14 +34,18 @@ describe("unfinished work of Prime95 in a folder", () => {
 		put("p0001279", midBlock.subarray(0, 900));
 		put("p0001279.bu", prpSave(22, START, START, [x(START), x(START)]));
 		put("p0001279.write", midBlock);
+
 		const points = proofPoints(P, 6);
 		const residues = points.map((point) => residueOf(point <= 134 ? powerResidue(P, point, 3n) : 0n));
 		const md5 = (bytes: Uint8Array): Buffer => createHash("md5").update(bytes).digest();
 		put("p0001279.residues", Buffer.concat(residues.flatMap((bytes) => [md5(bytes), bytes])));
+
 		const before = readdirSync(folder);
 		await importUnfinishedTest(options(), withProof);
+
 		const save = await saved().read({ exponent: P, kind: "PRP", iterations: P });
 		expect(save?.state.current).toEqual({ iteration: 134, shift: shiftAt(134), residue: residueOf(x(134)) });
+
 		const imported = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
 		expect(readdirSync(join(folder, "gimps-data", "tests", `M${P}-prp-residues`)).toSorted()).toEqual(
 			imported.toSorted(),

@@ -11,7 +11,9 @@ const GB = 1e9;
 const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;
 
 let dataDir = "";
-beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), "proof-space-"))));
+beforeEach(() => {
+	dataDir = mkdtempSync(join(tmpdir(), "proof-space-"));
+});
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
 /** The file is sparse, so it takes no real space. */
@@ -43,6 +45,7 @@ it("the residues of another program count as its share", async () => {
 	mkdirSync(folder, { recursive: true });
 	writeFileSync(join(folder, "1"), "");
 	expect(await powerOf(EXPONENTS[0], 2, 15 * GB)).toBe(8);
+
 	truncateSync(join(folder, "1"), 10 * GB);
 	expect(await powerOf(EXPONENTS[0], 2, 15 * GB)).toBe(9);
 });
@@ -55,7 +58,9 @@ it("a new test does not count on space that other tests hold", async () => {
 });
 
 describe.for(["node-N", "work-N/gimps-data"])("jobs in the folders %s", (pattern) => {
-	afterEach(() => void vi.unstubAllEnvs());
+	afterEach(() => {
+		vi.unstubAllEnvs();
+	});
 	const folderOf = (job: number): string => join(dataDir, pattern.replace("N", String(job)));
 
 	async function start(job: number, freeBytes: number): Promise<number> {

@@ -5,7 +5,9 @@ import type { EngineOptions } from "../../src/engine/engine.ts";
 import { skipIf } from "../helpers/skip.ts";
 
 const hasMachineCode = process.arch === "x64" && ["linux", "win32"].includes(process.platform);
-afterEach(() => void vi.unstubAllEnvs());
+afterEach(() => {
+	vi.unstubAllEnvs();
+});
 
 /**
  * Runs a short test and the start of days of trial factoring in processes without an FFI. Returns
@@ -15,6 +17,7 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 	// A Node that does not know the flag has no node:ffi anyway.
 	const hasFlag = process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi");
 	vi.stubEnv("NODE_OPTIONS", hasFlag ? "--no-addons --no-experimental-ffi" : "--no-addons");
+
 	const lines: string[] = [];
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, onLog: (line) => lines.push(line), ...options });
 	try {
@@ -26,6 +29,7 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 		await expect(
 			engine.factor(160_000_103, { method: "TF", bits: 75 }, { signal: stop.signal, onProgress }),
 		).rejects.toThrow("abort");
+
 		return [afterShortWork, lines];
 	} finally {
 		await engine.close();

@@ -55,7 +55,9 @@ const { values } = parseArgs({
 	},
 });
 const vectors: Vectors = JSON.parse(readFileSync(new URL("./vectors/residues.json", import.meta.url), "utf8"));
-const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const print = (line: string): void => {
+	process.stdout.write(`${line}\n`);
+};
 const chosen = KERNEL_CHOICES.find((choice) => choice === values.kernel);
 if (chosen === undefined) throw new RangeError(`--kernel: one of ${KERNEL_CHOICES.join(", ")}`);
 const engine = await createEngine({
@@ -94,6 +96,7 @@ process.exitCode = failures === 0 ? 0 : 1;
  */
 async function group(name: string, checks: readonly (() => Promise<string | undefined>)[]): Promise<void> {
 	if (!name.includes(values.only)) return;
+
 	const started = performance.now();
 	const wrong = (await Promise.all(checks.map((check) => check()))).filter((line) => line !== undefined);
 	for (const line of wrong) print(`  WRONG: ${line}`);
@@ -124,6 +127,7 @@ function faults(name: KernelName | "bigint"): (() => Promise<string | undefined>
 		const squarer = new FaultySquarer(inner, [fault]);
 		const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: round, squarer });
 		if (history.errors === 0) return `not detected: ${JSON.stringify(fault)}`;
+
 		return residue === right ? undefined : `not repaired: ${JSON.stringify(fault)}`;
 	});
 }

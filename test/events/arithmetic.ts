@@ -41,6 +41,7 @@ export async function isCorrect({ exponent, status, worktype, res64, factors = [
 export function hasProof({ exponent, proof, res64 = toRes64(1n) }: ResultLine, folder: string): boolean {
 	const names = attempt(() => readdirSync(folder), []).filter((name) => name.startsWith(`${exponent}-`));
 	if (names.length !== 1) return false;
+
 	const file = readFileSync(join(folder, names[0]!));
 	const lastHeaderLine = `NUMBER=M${exponent}\n`;
 	const start = file.indexOf(lastHeaderLine) + lastHeaderLine.length;
@@ -59,6 +60,7 @@ async function computeResidue(exponent: number, isLucasLehmer: boolean): Promise
 		while (x > mersenne) x = (x & mersenne) + (x >> p);
 		if (left % 256 === 0) await setImmediate();
 	}
+
 	return isLucasLehmer ? toRes64(x) : fermatResidue(x, exponent);
 }
 

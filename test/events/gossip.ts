@@ -14,11 +14,13 @@ const PLAIN_IDS = [70_002, 70_001, 70_003];
 export async function checkTieOfNodes(site: Site): Promise<void> {
 	const { from, to, nodes } = site;
 	const repairs = nodes.map((node) => site.dropPackets(site.othersThan(node), [node]));
+
 	Object.assign(site, { from: SMALL_PRIME, to: SMALL_PRIME });
 	await Promise.all(nodes.map((node) => node.start()));
 	await site.expect("each node has found the prime", () => nodes.every((node) => node.hasLogged("prime found")));
 	for (const repair of repairs) repair();
 	await expectLargest(site, nodes, SMALL_PRIME, Math.min(...nodes.map(({ port }) => port)));
+
 	await Promise.all(nodes.map((node) => node.stop()));
 	Object.assign(site, { from, to });
 }
@@ -49,11 +51,13 @@ export async function checkNewcomer(site: Site): Promise<void> {
 	const { newcomer } = site;
 	const founder = site.nodes[0]!;
 	const { biggest_prime: exponent, biggest_prime_sender: finder } = (await founder.state())!;
+
 	// The members may sign further batches while the newcomer starts.
 	const batches = batchesOf(founder);
 	await newcomer.build();
 	await newcomer.start();
 	await expectLargest(site, [newcomer], exponent, finder);
+
 	await site.expect("the newcomer has all results", () => batchesOf(newcomer).isSupersetOf(batches));
 	await newcomer.stop();
 }
@@ -68,14 +72,17 @@ export async function checkPlainPeers(site: Site): Promise<void> {
 	const exponent = PRIMES.find((each) => each > 2 * site.from)!;
 	const listener = await PlainPeer.dial(site.nodes[0]!.port, Math.max(...PLAIN_IDS) + 1);
 	await listener.ping();
+
 	for (const [index, id] of PLAIN_IDS.entries()) {
 		const peer = await PlainPeer.dial(site.nodes[index]!.port, id);
 		await peer.ping();
+
 		const prime = peer.send("PRIME", { data: exponent, ttl: 2 });
 		if (index === 0) {
 			const { ttl } = await listener.copyOf(prime);
 			if (ttl !== prime.ttl - 1) site.fault(`a plain peer gets a PRIME with ttl ${ttl} after one hop`);
 		}
+
 		await peer.ping();
 		await expectLargest(site, site.nodes, exponent, Math.min(...PLAIN_IDS.slice(0, index + 1)));
 		if (site.faults.length > 0) return;

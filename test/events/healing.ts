@@ -15,6 +15,7 @@ const HEALING_SECONDS = 25;
 export async function checkRedialAfterRestart(site: Site): Promise<void> {
 	const first = site.nodes[0]!;
 	await first.stop();
+
 	const repair = site.dropDialsTo(first);
 	await first.start();
 	await site.expect(`${first.name} dials a former peer`, async () => (await first.state())!.links.length > 0);
@@ -29,17 +30,21 @@ export async function checkQuickHealing(site: Site): Promise<void> {
 	const first = site.nodes[0]!;
 	const announcer = await PlainPeer.dial(first.port, ANNOUNCER_ID);
 	await announcer.ping();
+
 	const repair = site.cutOff([first]);
 	await site.expect(`${first.name} is alone`, async () =>
 		(await first.state())!.links.every(({ peer }) => site.nodes.every(({ port }) => port !== peer)),
 	);
+
 	for (const [round, exponent] of LARGE_PRIMES.entries()) {
 		const hasPrime = async (node: Machine): Promise<boolean> => (await node.state())!.biggest_prime === exponent;
 		announcer.send("PRIME", { data: exponent, ttl: 0 });
 		await site.expect(`${first.name} has M${exponent}`, () => hasPrime(first));
 		if (round === 0) repair();
+
 		const haveAll = async (): Promise<boolean> => (await Promise.all(site.nodes.map(hasPrime))).every(Boolean);
 		if (await site.waitFor(HEALING_SECONDS, haveAll)) continue;
+
 		site.fault(`M${exponent} has not reached all nodes within ${HEALING_SECONDS} s`);
 		break;
 	}

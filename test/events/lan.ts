@@ -80,6 +80,7 @@ export async function runLan(options: LanOptions): Promise<string[]> {
 	try {
 		const lan = new Lan(options, lab, bed);
 		await lan.start();
+
 		const faults = await lan.watchRest();
 		await lan.spreadNews(PRIMES[0]!);
 		for (let round = 1; round <= options.partitions; round++) faults.push(...(await lan.partition(round)));
@@ -108,6 +109,7 @@ class Lan {
 		const { size, isCampus, program } = this.#options;
 		const network = isCampus ? "203.0.113" : "10.77.0";
 		this.#lab.run("ip link add apart type bridge; ip link set apart up");
+
 		for (let index = 0; index < size; index++) {
 			const address = `${network}.${index + 1}`;
 			if (isCampus) this.#lab.run(`ip -n ${hostAt(index)} address add ${address}/24 dev eth0`);
@@ -121,13 +123,16 @@ class Lan {
 	async watchRest(): Promise<string[]> {
 		const { linkChange, warning } = this.#options.program;
 		await sleep(1_000 * SETTLE_SECONDS);
+
 		const earlierChanges = this.#lines(linkChange).length;
 		const earlierBytes = this.#nodes.map(bytesSentBy);
 		await sleep(1_000 * REST_SECONDS);
+
 		const changes = this.#lines(linkChange).length - earlierChanges;
 		const rates = this.#nodes.map((node, index) => (bytesSentBy(node) - earlierBytes[index]!) / REST_SECONDS);
 		const [seedRate = 0, ...otherRates] = rates.map(Math.round);
 		print(`changes of links: ${earlierChanges} at first, and ${changes} in the third minute`);
+
 		const closings = Map.groupBy(this.#lines(/"link closed"/), (line) => String(JSON.parse(line).reason));
 		for (const [reason, { length }] of closings) print(`  ${length} closed: ${reason}`);
 		print(`B/s sent, with headers: mean ${mean(rates)}, seed ${seedRate}, others at most ${Math.max(...otherRates)}`);
@@ -147,13 +152,17 @@ class Lan {
 			this.#lab.run(`printf 'link set port%s master ${bridge}\\n' ${half.join(" ")} | ip -batch -`);
 		moveTo("apart");
 		await sleep(500 * PARTITION_SECONDS);
+
 		const arrivals = this.#announce(2 + (round % 2), PRIMES[round]!);
 		await sleep(500 * PARTITION_SECONDS);
+
 		const endedAt = performance.now();
 		moveTo("lab");
+
 		const seconds = (Math.max(...(await arrivals)) - endedAt) / 1_000;
 		print(`partition ${round}: all have the news ${seconds.toFixed(1)} s after its end`);
 		await sleep(1_000 * PARTITION_SECONDS);
+
 		const isLate = seconds > MAX_HEALING_SECONDS && this.#options.program !== SERF;
 		return isLate ? [`partition ${round} has not healed within ${MAX_HEALING_SECONDS} s`] : [];
 	}
@@ -172,6 +181,7 @@ class Lan {
 			};
 			node.child.stdout!.on("data", onOutput);
 		}
+
 		this.#run(index, program.announce(exponent));
 		await until(`all have M${exponent}`, () => times.length === this.#nodes.length, NEWS_TIMEOUT_MS);
 		return times;

@@ -44,8 +44,10 @@ export function lastStepsSkipReason(): string | undefined {
 export async function hitLastSteps(options: LastStepsOptions): Promise<{ hits: number; faults: string[] }> {
 	const top = temporaryFolder();
 	execFileSync("cc", ["-shared", "-fPIC", "-o", join(top, "fault-at.so"), join(import.meta.dirname, "fault-at.c")]);
+
 	const undisturbed = await runWithFault(top, 0, options);
 	if (!/^exit 0; correct, proved \w+$/.test(undisturbed.outcome)) throw new Error(JSON.stringify(undisturbed));
+
 	const waiting = undisturbed.operations.flatMap((line, index) =>
 		options.only?.test(line) === false ? [] : index + 1,
 	);
@@ -57,6 +59,7 @@ export async function hitLastSteps(options: LastStepsOptions): Promise<{ hits: n
 			if (outcome !== undisturbed.outcome) faults.push(`before ${at}, ${operations[at - 1]}: ${outcome}\n${output}`);
 		}
 	};
+
 	await Promise.all(Array.from({ length: options.atOnce }, runWaiting));
 	return { hits, faults };
 }

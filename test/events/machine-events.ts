@@ -28,6 +28,7 @@ async function makeBusy({ site, machine, random }: Context): Promise<void> {
 		return sleep(random.between(0, 200));
 	}
 	if (machine.role === "relay" || site.hasLongTests) return;
+
 	await machine.stop();
 	await machine.start();
 	await sleep(random.between(0, 4_000));
@@ -60,12 +61,14 @@ export async function setClock(context: Context): Promise<void> {
 	const { site, machine, random } = context;
 	const offset = random.pick(["+40", "-40", "+2h", "-2h", "+3d", "-3d", "-400d"]);
 	site.note(`  by ${offset}`);
+
 	const evictions = (): number => machine.log.filter(({ silent_seconds }) => Number(silent_seconds) > 3_600).length;
 	machine.setClock(offset);
 	await lastFor(context, 3);
 	await makeBusy(context);
 	await lastFor(context, 5, 20);
 	machine.setClock("+0");
+
 	// A process reads the offset only once a second.
 	await lastFor(context, 3);
 	if (evictions() > 0) site.fault(`${machine.name} has taken a jump of its clock for the silence of a peer`);
@@ -88,6 +91,7 @@ export async function partition(context: Context): Promise<void> {
 	const { site, machine, random } = context;
 	const side = [...new Set([machine, random.pick(site.nodes)])];
 	site.note(`  apart: ${side.map(({ name }) => name).join(", ")}`);
+
 	const repair = site.cutOff(side);
 	await makeBusy(context);
 	await lastFor(context, 8, 15, 35);
@@ -125,6 +129,7 @@ export async function newAddresses({ site, random }: Context): Promise<void> {
 	const changedAt = Date.now() / 1_000;
 	for (const node of members) node.setAddress(Number(node.address.split(".")[3]) + random.integer(1, 9));
 	site.publishAddresses();
+
 	// The old links must have timed out, or they would pass for new ones.
 	await site.waitFor(30, async () => {
 		const states = await Promise.all(members.map((node) => node.state()));
@@ -159,9 +164,11 @@ export async function absentDisk(context: Context): Promise<void> {
 	if (isUnmounted) shell(`mount --move ${mountPoint} ${elsewhere}`);
 	else rmSync(disk);
 	await lastFor(context, 7, 20);
+
 	if (isUnmounted ? readdirSync(mountPoint).length > 0 : existsSync(disk)) {
 		site.fault(`${machine.name} has created a folder in the place of its absent disk`);
 	}
+
 	if (isUnmounted) return shell(`mount --move ${elsewhere} ${mountPoint}`);
 	rmSync(disk, { recursive: true, force: true });
 	symlinkSync("mounted", disk);
@@ -171,12 +178,14 @@ export async function absentDisk(context: Context): Promise<void> {
 export async function restore(context: Context): Promise<void> {
 	const { site, machine } = context;
 	await site.expectLinks();
+
 	const { key } = (await machine.state())!;
 	const headAt = (node: Machine): number =>
 		node.query<{ seq: number }>(`SELECT seq FROM journals WHERE key = '${key}'`)[0]?.seq ?? 0;
 	backUp(machine.folder, machine.home);
 	await machine.stop();
 	const headOfBackup = headAt(machine);
+
 	site.addWork(machine);
 	await machine.start();
 	await site.waitFor(20, () => site.nodes.every((node) => headAt(node) > headOfBackup));
@@ -184,10 +193,12 @@ export async function restore(context: Context): Promise<void> {
 	await site.expect("the peers agree", () => new Set(site.othersThan(machine).map(headAt)).size === 1);
 	for (const exponent of proofsIn(machine.folder).values()) site.deletedProofs.add(exponent);
 	restoreBackup(machine.folder, machine.home);
+
 	const backup = join(machine.home, "BACKUP");
 	if (site.isClub && !existsSync(join(backup, "invitation.txt"))) site.fault("the backup lacks the club's key");
 	rmSync(backup, { recursive: true });
 	const repair = site.cutOff([machine]);
+
 	site.addWork(machine);
 	await machine.start();
 	await lastFor(context, 14);
@@ -224,6 +235,7 @@ async function loseOutput({ site, machine }: Context, output: Output, how: "hold
 	await machine.start(output.descriptor);
 	closeSync(output.descriptor);
 	output[how]();
+
 	// Each of these makes the program print a line.
 	for (const command of ["pause", "resume"]) {
 		const { code, stderr } = await machine.command(command);
@@ -231,6 +243,7 @@ async function loseOutput({ site, machine }: Context, output: Output, how: "hold
 			site.fault(`without its output, ${machine.name} ignores ${command}`);
 		}
 	}
+
 	await machine.stop();
 	if (how === "hold") output.hangUp();
 	await machine.start();

@@ -58,6 +58,7 @@ export class Machine {
 		this.name = name;
 		this.role = role;
 		this.port = site.isClub ? 5_001 : 5_000 + number;
+
 		this.home = join(site.top, name);
 		this.mountPoint = join(this.home, "mounted");
 		this.disk = join(this.home, "disk");
@@ -72,11 +73,13 @@ export class Machine {
 		symlinkSync("mounted", this.disk);
 		writeFileSync(this.#logFile, "");
 		this.setClock("+0");
+
 		const holder = spawn("unshare", [this.#site.isClub ? "-un" : "-u", "sh", "-c", "echo; exec cat"]);
 		await once(holder.stdout, "data");
 		this.#enter = ["--target", String(holder.pid), "--uts", "--net"];
 		this.setHostName(this.name.toLowerCase());
 		if (!this.#site.isClub) return;
+
 		const port = `port${this.number}`;
 		shell(`ip link add ${port} type veth peer name eth0 netns ${holder.pid}; ip link set ${port} master lan up`);
 		this.shell("ip link set lo up; ip link set eth0 up");
@@ -116,6 +119,7 @@ export class Machine {
 			gid: FIRST_GROUP + this.number,
 			stdio: ["ignore", output ?? log, output ?? log],
 		});
+
 		closeSync(log);
 		this.#process = child;
 		child.on("exit", (code, signal) => {
@@ -131,9 +135,11 @@ export class Machine {
 	async stop(signal: "SIGTERM" | "SIGKILL" = "SIGTERM", includesChildren = false): Promise<void> {
 		const child = this.#process;
 		if (child === undefined) return;
+
 		if (includesChildren) this.signalAll(signal);
 		else child.kill(signal);
 		this.#process = undefined;
+
 		const outcome = (): number | string | null => child.exitCode ?? child.signalCode;
 		const expected = signal === "SIGKILL" ? [signal, 0] : [this.role === "work" ? 130 : 0];
 		if (!(await this.#site.expect(`${this.name} ends on ${signal}`, () => outcome() !== null))) child.kill("SIGKILL");

@@ -23,14 +23,19 @@ export async function openTerminal(): Promise<Output> {
 	const [path] = await once(createInterface({ input: terminal.stdout }), "line");
 	return {
 		descriptor: openSync(String(path).trim(), constants.O_RDWR | constants.O_NOCTTY),
-		hold: () => void terminal.stdin.write(CTRL_S),
-		hangUp: () => void terminal.kill("SIGKILL"),
+		hold: () => {
+			terminal.stdin.write(CTRL_S);
+		},
+		hangUp: () => {
+			terminal.kill("SIGKILL");
+		},
 	};
 }
 
 export function openPipe(folder: string): Output {
 	const path = join(folder, "pipe");
 	execFileSync("mkfifo", [path]);
+
 	const otherEnd = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
 	const descriptor = openSync(path, "w");
 	rmSync(path);

@@ -18,6 +18,7 @@ export async function pause(context: Context): Promise<void> {
 	await machine.command("pause");
 	if (random.happens(0.5)) await crash(machine);
 	await lastFor(context, 3, 15);
+
 	const { stderr } = await machine.command("resume");
 	if (!stderr.includes("continues")) site.fault(`${machine.name} has forgotten its pause: ${stderr}`);
 }
@@ -30,6 +31,7 @@ export async function offHours({ site, machine, random }: Context): Promise<void
 	await machine.start();
 	await crash(random.pick(site.othersThan(machine)));
 	await expectShownAs(site, machine, "paused", "finished");
+
 	machine.hours = undefined;
 	await crash(machine);
 }
@@ -44,13 +46,16 @@ export async function leaveUnstored(context: Context): Promise<void> {
 	const { site, machine } = context;
 	const others = site.othersThan(machine);
 	await machine.stop();
+
 	const repair = site.cutOff([machine]);
 	site.addWork(machine);
 	await machine.start();
 	await site.waitFor(20, async () => (await machine.state())?.search.left === 0);
+
 	const failures = (): number => others.flatMap(({ log }) => log).filter(({ msg }) => msg === "cannot keep").length;
 	const earlierFailures = failures();
 	const makeRoom = others.map(fillDisk);
+
 	repair();
 	await site.waitFor(30, () => failures() >= earlierFailures + others.length);
 	await Promise.all(others.map((node) => node.stop("SIGKILL", true)));
@@ -63,17 +68,21 @@ async function leaveAndReturn(context: Context): Promise<void> {
 	const { site, machine } = context;
 	const listSoleCopies = await watchCopies(context);
 	machine.mayExit = true;
+
 	const { stderr } = await machine.command("leave");
 	if (stderr.includes("its peers have all results") && listSoleCopies().length > 0) {
 		site.fault(`${machine.name} says that its peers have all results, but none has ${listSoleCopies().join(", ")}`);
 	}
+
 	if (!(await site.waitFor(12, () => !machine.isRunning))) {
 		const { code } = await machine.command("leave", "--undo");
 		// The node may have been exiting already.
 		await site.waitFor(code === 0 && !machine.hasLogged("node left") ? 1 : 60, () => !machine.isRunning);
 	}
+
 	machine.mayExit = false;
 	if (machine.isRunning) return;
+
 	if (!machine.hasLogged("only copy") && listSoleCopies().length > 0) {
 		site.fault(`${machine.name} has left without a warning, but no peer has ${listSoleCopies().join(", ")}`);
 	}
@@ -85,11 +94,13 @@ async function watchCopies({ site, machine }: Context): Promise<() => string[]> 
 	const others = site.othersThan(machine);
 	const { key } = (await machine.state())!;
 	const results = jsonLines<ResultLine>((await machine.command("results", "--port", String(machine.port))).stdout);
+
 	const batchesAt = (node: Machine, condition: string): string =>
 		node
 			.query<{ text: string }>(`SELECT text FROM pages JOIN journals ON journal = journals.id WHERE key ${condition}`)
 			.map(({ text }) => text)
 			.join("\n");
+
 	const has = (batches: string, exponent: number, kinds: string): boolean =>
 		new RegExp(`\\[${exponent},"[${kinds}]"`).test(batches);
 	const ownBatches = batchesAt(machine, `= '${key}'`);
@@ -122,9 +133,11 @@ export async function drop({ site, machine }: Context): Promise<void> {
 export async function takeOver({ site, machine, random }: Context): Promise<void> {
 	const heir = random.pick(site.othersThan(machine).filter(({ role }) => role === "searcher"));
 	await machine.stop("SIGKILL", true);
+
 	const { stderr } = await heir.command("drop", machine.name, "--take-over");
 	const taken = [...stderr.matchAll(/has taken over M(\d+)/g)].map(([, exponent]) => exponent!);
 	if (taken.length > 0) await crash(heir);
+
 	for (const exponent of taken) {
 		const { stdout } = await heir.command("status", "--exponent", exponent);
 		if (!/this node has started|has published/.test(stdout)) {

@@ -65,6 +65,7 @@ export async function disagreements(site: Site): Promise<string[]> {
 		if (state === undefined) return [`${node.name} does not answer`];
 		accounts.push({ ...accountOf(state), ledger: headsOf(node) });
 	}
+
 	const problems = Object.keys(accounts[0]!).flatMap((fact) => {
 		const values = accounts.map((account) => JSON.stringify(account[fact]));
 		const expected = fact in known ? JSON.stringify(known[fact]) : values[0];
@@ -125,11 +126,13 @@ export async function checkResults(site: Site): Promise<ResultLine[]> {
 	const founder = site.nodes[0]!;
 	const folder = join(founder.home, "export");
 	const wanted = candidatesBetween(site.from, site.to);
+
 	// The ledgers are equal by now, so one stands for all.
 	const listed = jsonLines<ResultLine>((await founder.command("results", "--all")).stdout);
 	const missing = wanted.filter((exponent) => !listed.some((line) => line.exponent === exponent));
 	if (missing.length > 0) site.fault(`the ledgers lack ${missing.join(", ")}`);
 	if (!site.isClub) return listed;
+
 	await founder.command("results", "--export", folder, "--all");
 	await founder.command("results", "--export", folder, "--all");
 	return [...listed, ...checkFolder(site, folder, wanted, site.deletedProofs)];
@@ -163,6 +166,7 @@ function checkFolder(
 			site.fault(`${folder} lacks the one proof of M${exponent}`);
 		}
 	}
+
 	return results;
 }
 
@@ -170,6 +174,7 @@ export function checkWarnings(site: Site): void {
 	for (const node of site.nodes) {
 		const stray = node.output.split("\n").find((line) => line !== "" && !line.startsWith("{"));
 		if (stray !== undefined) site.fault(`${node.name} prints: ${stray}`);
+
 		const hasCause = (text: string): boolean =>
 			CAUSES.some(([pattern, events]) => pattern.test(text) && events.some((name) => node.history.has(name)));
 		const isHarmless = (text: string): boolean =>
@@ -180,6 +185,7 @@ export function checkWarnings(site: Site): void {
 			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);
 		}
 	}
+
 	const complaint =
 		/^.*(no sign of life|no heartbeat|is unresponsive|was set aside|no proof|damaged|\n {4}at ).*$/m.exec(
 			site.work.output,

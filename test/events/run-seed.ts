@@ -42,6 +42,7 @@ export function assignmentSkipReason(): string | undefined {
 export async function runSeed(options: SeedOptions): Promise<string> {
 	const folder = mkdtempSync(join(tmpdir(), `gimps-node-events-${options.seed}-`));
 	const main = join(import.meta.dirname, options.mode === "assignment" ? "assignment" : "", "seed-main.ts");
+
 	// The shell is the first process of the namespace, and collects the orphans of killed nodes.
 	const run = new DaemonProcess([main, JSON.stringify({ ...options, folder })], {
 		program: ["unshare", ...NAMESPACES, "bash", "-c", '"$@"; exit', "-", process.execPath],
@@ -53,6 +54,7 @@ export async function runSeed(options: SeedOptions): Promise<string> {
 		rmSync(folder, { recursive: true });
 		return "";
 	}
+
 	const { seed, mode, events } = options;
 	return [
 		run.stdout,

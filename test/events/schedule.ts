@@ -76,6 +76,7 @@ export function planEvents(site: Site, seed: number, wanted: number | readonly s
 	return texts.map((text) => {
 		const [name, machineName] = text.split("@") as [EventName, string?];
 		if (!pool.includes(name)) throw new Error(`the mode ${site.mode} has no event ${name}`);
+
 		const { roles }: Kind = KINDS[name];
 		const possible = site.machines.filter(({ role }) => roles?.includes(role) ?? true);
 		const machine = possible.find((each) => each.name === machineName) ?? random.pick(possible);
@@ -94,6 +95,7 @@ export async function liveThrough(site: Site, events: readonly PlannedEvent[]): 
 			const random = new SeededRandom(seed);
 			await sleep(random.between(0, MAX_GAP_MS));
 			if (site.faults.length > 0) return;
+
 			site.note(`${name}@${machine.name}`);
 			for (const each of involved) each.history.add(name);
 			await happen({ site, machine, random }).catch((error: Error) => site.fault(`${name}: ${error.stack}`));
@@ -102,5 +104,6 @@ export async function liveThrough(site: Site, events: readonly PlannedEvent[]): 
 		const ended = run();
 		for (const each of involved) latest.set(each, ended);
 	}
+
 	await Promise.all(latest.values());
 }

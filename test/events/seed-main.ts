@@ -35,6 +35,7 @@ async function start(): Promise<void> {
 async function finishRange(): Promise<void> {
 	site.note("the events are over, and all nodes are linked");
 	site.isThrottled = false;
+
 	for (const node of site.nodes) {
 		const { to, left } = (await node.state())!.search;
 		if (to === site.to && (left === 0 || !site.hasLongTests)) continue;

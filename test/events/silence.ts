@@ -40,6 +40,7 @@ export async function checkDeparture(site: Site): Promise<void> {
 	await site.expectLinks();
 	member.mayExit = true;
 	member.history.add("leave");
+
 	await member.command("leave");
 	await site.expect(`${member.name} leaves`, () => !member.isRunning);
 	await other.stop();

@@ -54,6 +54,7 @@ export class Site {
 		this.top = top;
 		this.mode = mode;
 		this.program = program;
+
 		const range = this.hasLongTests ? RANGES.long : RANGES.short;
 		[this.from, this.to, this.#lastExponent] = [range.from, range.first, range.last];
 		this.nodes = ["Ada", "Bob", "Cem", "Dee"].map(
@@ -85,12 +86,14 @@ export class Site {
 		for (const machine of this.machines) await machine.build();
 		this.publishAddresses();
 		shell(`mount --bind ${this.top}/hosts /etc/hosts`);
+
 		if (!this.isClub) {
 			const marks = this.nodes.map(
 				({ number }) => `ct state new meta skgid ${FIRST_GROUP + number} ct mark set ${number}`,
 			);
 			return shell(addTable("marks", "output", marks));
 		}
+
 		const founder = this.nodes[0]!;
 		const peer = this.mode === "one-name" ? "seeds" : founder.address;
 		await founder.run("invite", join(this.top, "club.txt"), "--from", String(this.from), "--peers", `${peer}:5001`);
@@ -103,6 +106,7 @@ export class Site {
 
 	argumentsOf({ role, name, number, port, httpPort, disk, dataDir, hours }: Machine): string[] {
 		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
+
 		const words = [
 			this.isClub
 				? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0 --http-no-password`
@@ -113,6 +117,7 @@ export class Site {
 		const isChain = this.mode === "chain";
 		const peers: typeof PLAIN_PEERS = isChain ? CHAIN_PEERS : PLAIN_PEERS;
 		if (!this.isClub && number in peers) words.push(`--peers ${peers[number]}`);
+
 		words.push(isChain ? "--links 0" : "--generate-every 1");
 		if (this.mode === "star") words.push("--links 0");
 		if (hours !== undefined) words.push(`--hours ${hours}`);

@@ -229,6 +229,7 @@ describe("a line of a work file", () => {
 		]) {
 			const before = read(line) as TestAssignment;
 			expect(formatLine(before)).toBe(line);
+
 			const after = formatLine({ ...before, tfBits: 66, testsSaved: 0 });
 			expect(read(after)).toMatchObject({ tfBits: 66, testsSaved: 0, aid: before.aid });
 			expect(after).not.toContain("B1=");

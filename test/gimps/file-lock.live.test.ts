@@ -30,6 +30,7 @@ describe("the lock of a file", () => {
 		await writeFile(lock(), "");
 		let isFree = false;
 		const waiting = locked().then(() => expect(isFree).toBe(true));
+
 		await new Promise((resolve) => setTimeout(resolve, 120));
 		isFree = true;
 		await rm(lock());
@@ -38,9 +39,11 @@ describe("the lock of a file", () => {
 
 	it("reports what it waits for, and after some minutes what the user can do", async () => {
 		vi.useFakeTimers({ toFake: ["performance"] });
+
 		try {
 			await writeFile(lock(), "4711");
 			const waiting = locked();
+
 			for (const [seconds, line] of [
 				[3, `waiting for another program to delete ${lock()}`],
 				[900, `delete it if no program is using ${path()}`],
@@ -49,6 +52,7 @@ describe("the lock of a file", () => {
 				await until("the wait is reported", () => logged.at(-1)?.includes(line));
 			}
 			expect(await readdir(folder)).toEqual(["worktodo.txt.lck"]);
+
 			await rm(lock());
 			expect(await waiting).toBe(true);
 			expect(logged).toHaveLength(2);

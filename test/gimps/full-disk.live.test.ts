@@ -21,22 +21,27 @@ it("a result is written into reserved space, or as soon as there is space again"
 	const child = spawn(nsenter, [...args, "sh", "-ec", script, "sh", process.execPath, RECORDER, folder], {
 		stdio: ["pipe", "pipe", "inherit"],
 	});
+
 	let output = "";
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
+
 	try {
 		await until("the recorder is ready", () => output.includes("ready"));
 		disk.fill();
 		child.stdin.write("\n");
 		await until("the first result is recorded", () => output.includes("M61 recorded"));
 		expect(output).not.toContain("waits");
+
 		disk.fill();
 		child.stdin.write("\n");
 		await until("the second result waits", () => output.includes("M89 waits"));
 		expect(output).not.toContain("M89 recorded");
+
 		disk.empty();
 		child.stdin.write("\n");
 		await until("all results are recorded", () => output.includes("M107 recorded"));
 		child.stdin.end();
+
 		const copy = join(temporaryFolder(), "copy");
 		disk.copyTo(copy);
 		expect(await readFile(join(copy, "results.json.txt"), "utf8")).toBe(

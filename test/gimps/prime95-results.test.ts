@@ -18,7 +18,9 @@ const OFFLINE = { "prime.txt": "UsePrimenet=0\n" };
 
 describe("after a switch from Prime95", () => {
 	let folder = "";
-	beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "switch-"))));
+	beforeEach(() => {
+		folder = mkdtempSync(join(tmpdir(), "switch-"));
+	});
 	afterEach(() => rmSync(folder, { recursive: true }));
 	const linesOf = (name: string): string[] => readFileSync(join(folder, name), "utf8").trim().split(/\r?\n/);
 	const takeOver = () => takeOverFromPrime95(folder, { log: () => {} });
@@ -44,8 +46,10 @@ describe("after a switch from Prime95", () => {
 		for (const [name, content] of Object.entries({ ...files, "results.json.txt": results })) {
 			writeFileSync(join(folder, name), content);
 		}
+
 		await takeOver();
 		await takeOver();
+
 		const sent = existsSync(join(folder, "results_sent.txt")) ? linesOf("results_sent.txt") : [];
 		const unsent = linesOf("results.json.txt").filter((each) => !sent.includes(each));
 		expect(unsent.map((each) => JSON.parse(each).exponent)).toEqual(expected);

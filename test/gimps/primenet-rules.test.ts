@@ -57,6 +57,7 @@ describe("an assignment that cannot be done", () => {
 		const intake = started();
 		intake.onFetched(0, { id: A, exponent: 89 });
 		expect(intake.takeGiveBacks()).toEqual([]);
+
 		event(intake);
 		intake.onUnusable(0, lines(A, B));
 		expect(intake.takeGiveBacks()).toEqual(isGivenBack ? [{ id: A, exponent: 89 }] : []);
@@ -88,8 +89,11 @@ describe("an assignment that cannot be done", () => {
 		const ids = ["1", "2", "3", "4"];
 		intake.onStart(ids);
 		for (const id of ids) expect(intake.onUnusable(0, lines(id))).toBe(true);
+
 		for (const id of ids) intake.onFetched(0, { id: `new ${id}`, exponent: 89 });
-		for (const id of ids) for (const each of [id, `new ${id}`]) intake.onDropped(3_600_000, each);
+		for (const id of ids) {
+			for (const each of [id, `new ${id}`]) intake.onDropped(3_600_000, each);
+		}
 		expect([intake.warning(0), intake.pauseMs(3_600_000)]).toEqual([undefined, 0]);
 	});
 

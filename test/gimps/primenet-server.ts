@@ -90,45 +90,67 @@ export async function startFakeServer({
 		const chunks: Buffer[] = [];
 		for await (const chunk of request) chunks.push(chunk as Buffer);
 		const body = Buffer.concat(chunks);
+
 		if (url.pathname === "/proof_get_data/") {
 			const value = startValue(call["aid"] ?? "");
-			return void response.end(Buffer.concat([Buffer.from(createHash("md5").update(value).digest("hex")), value]));
+			response.end(Buffer.concat([Buffer.from(createHash("md5").update(value).digest("hex")), value]));
+			return;
 		}
+
 		if (url.pathname === "/proof_upload/" && request.method === "GET") {
 			uploads.set(call["FileMD5"] ?? "", Buffer.alloc(Number(call["FileSize"])));
 			const need = { 0: Number(call["FileSize"]) - 1 };
-			return void response.end(JSON.stringify({ URLToUse: `http://${request.headers.host}/proof_upload/`, need }));
+			response.end(JSON.stringify({ URLToUse: `http://${request.headers.host}/proof_upload/`, need }));
+			return;
 		}
+
 		if (url.pathname === "/proof_upload/") {
 			const [name, size] = [call["FileMD5"] ?? "", Number(call["DataSize"])];
 			// The form has one part, whose content begins after its headers.
 			const start = body.indexOf("\r\n\r\n") + 4;
 			const file = uploads.get(name) ?? Buffer.alloc(0);
 			body.copy(file, Number(call["DataOffset"]), start, start + size);
+
 			const isComplete = createHash("md5").update(file).digest("hex") === name;
 			if (isComplete) proofs.set(name, file);
-			return void response.end(JSON.stringify(isComplete ? { FileUploaded: true } : { error_status: 400 }));
+			response.end(JSON.stringify(isComplete ? { FileUploaded: true } : { error_status: 400 }));
+			return;
 		}
-		if (url.pathname !== "/v5server/") return void response.writeHead(404).end();
+
+		if (url.pathname !== "/v5server/") {
+			response.writeHead(404).end();
+			return;
+		}
+
 		const injected = fault(call);
 		calls.push({ ...call, ...(injected === undefined ? {} : { fault: String(injected) }) });
-		if (injected === "lost") return void request.socket.destroy();
+
+		if (injected === "lost") {
+			request.socket.destroy();
+			return;
+		}
+
 		const reply = injected ?? answer(call);
 		const [code, fields] = typeof reply === "number" ? [reply, {}] : [0, reply];
 		if (call["t"] === "ga" && typeof reply !== "number") mostHeld = Math.max(mostHeld, held.add(reply["k"]).size);
+
 		const closes = call["t"] === "au" || (call["t"] === "ar" && call["d"] === "1");
 		if ((code === 0 && closes) || code === 43 || code === 47) held.delete(call["k"]);
+
 		const lines = [
 			`pnErrorResult=${code}`,
 			`pnErrorDetail=${code > 0 ? "as it was asked for" : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,
 		];
+
 		response.setHeader("content-type", "text/plain; charset=utf-8");
 		response.end(
 			[...lines, ...Object.entries(fields).map(([name, value]) => `${name}=${value}`), "==END==", ""].join("\n"),
 		);
 	};
 	const server = createServer((request, response) => void serve(request, response));
-	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
+	await new Promise<void>((resolve) => {
+		server.listen(0, "127.0.0.1", resolve);
+	});
 	const { port } = server.address() as AddressInfo;
 	return {
 		url: `http://127.0.0.1:${port}/`,
@@ -139,7 +161,9 @@ export async function startFakeServer({
 		},
 		close: async () => {
 			server.closeAllConnections();
-			await new Promise((resolve) => void server.close(resolve));
+			await new Promise((resolve) => {
+				server.close(resolve);
+			});
 		},
 	};
 }

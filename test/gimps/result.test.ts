@@ -76,6 +76,7 @@ describe("a result line", () => {
 		const checksum = (text: string): string => crc32(text).toString(16).toUpperCase().padStart(8, "0");
 		// The fields and the checksum of a line that another program wrote.
 		expect(checksum("9147253;TF;;;62;63;1;;;mersenne_tf;1.4;;;Windows;x86_64;2026-10-03 22:49:17")).toBe("D3C07086");
+
 		const trial = { exponent: 67, method: "TF", from: 20, bits: 28, seconds: 1 } as const;
 		for (const factor of [null, "193707721"]) {
 			const line = gimpsFactorResult({ ...trial, factor }, OPTIONS);
@@ -90,6 +91,7 @@ describe("a result line", () => {
 		expect(JSON.stringify(gimpsFactorResult({ method: "TF", from: 20, bits: 24.7, ...search }, OPTIONS))).toContain(
 			`{"status":"NF","exponent":67,"worktype":"TF","bitlo":20,"bithi":24,"rangecomplete":true,${ORIGIN},"os":{`,
 		);
+
 		const found = {
 			method: "P-1",
 			b1: 3000,

@@ -17,6 +17,7 @@ it("an exported test has the values of its own run, even after a torn line, and 
 	const record = { kind: "PRP", exponent: 9_697, res64: "00000000000000AB", shift: 5 } as const;
 	const run = { ...record, prime: false, iterations: 9_697, seconds: 1, roundOff: 0.1 };
 	const result = { ...run, res2048: "AB", transformLength: 512, errors: 3, failedChecks: 1 };
+
 	appendFileSync(join(folder, "runs.jsonl"), '{"run":"96');
 	storeRunDetails(folder, result);
 	expect(await exported(record)).toBe(JSON.stringify(gimpsResult(result, options)));

@@ -17,7 +17,9 @@ describe("a text file that others change too", () => {
 	const path = (name: string): string => join(folder, name);
 	const text = "; häl\r\nTest=61\r\n";
 
-	beforeEach(() => void (folder = temporaryFolder()));
+	beforeEach(() => {
+		folder = temporaryFolder();
+	});
 
 	const utf16 = Buffer.from(text, "utf16le");
 	it.each([
@@ -28,12 +30,16 @@ describe("a text file that others change too", () => {
 	])("in %s is read, and keeps its encoding", async (_, bytes) => {
 		await writeFile(path("a"), bytes);
 		expect(fromByteString(readText(path("a")))).toBe(text);
+
 		replaceText(path("a"), readText(path("a")), path("redo-log"));
 		expect(await readFile(path("a"))).toEqual(bytes);
+
 		appendText(path("a"), toByteString("; höl\n"));
 		expect(fromByteString(readText(path("a")))).toBe(`${text}; höl\n`);
+
 		truncateText(path("a"), toByteString(text).length);
 		expect(await readFile(path("a"))).toEqual(bytes);
+
 		replaceText(path("a"), toByteString("Test=89\n"), path("redo-log"));
 		expect(fromByteString(readText(path("a")))).toBe("Test=89\n");
 	});
@@ -60,6 +66,7 @@ describe("a text file that others change too", () => {
 		expect(await readlink(path("a"))).toBe("elsewhere/list.txt");
 		expect(await readFile(path("elsewhere/list.txt"), "utf8")).toBe("two\n");
 		expect((await stat(path("a"))).mode & 0o777).toBe(0o640);
+
 		await link(path("elsewhere/list.txt"), path("b"));
 		replaceText(path("a"), "3\n", path("redo-log"));
 		expect(await readFile(path("b"), "utf8")).toBe("3\n");
@@ -93,6 +100,7 @@ describe("a text file that others change too", () => {
 		await writeFile(path("a"), "Test=61\nTest=89\n");
 		const module = new URL("../../src/gimps/text-file.ts", import.meta.url).href;
 		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "redo-log");`;
+
 		const mount = 'mount --bind a a && exec "$@"';
 		const args = ["--mount", "sh", "-ec", mount, "sh", process.execPath, "--input-type=module", "--eval", replace];
 		expect(spawnSync("unshare", args, { cwd: folder, encoding: "utf8" })).toMatchObject({ status: 0, stderr: "" });

@@ -44,16 +44,20 @@ describe("a folder with work", () => {
 		const file = join(folder, "worktodo.txt");
 		const notes = `${encoding === "latin1" ? "" : "\uFEFF"}${`; ${"note ".repeat(200)}\r\n`.repeat(4_000)}`;
 		await writeFile(file, `${notes}Test=61\r\nTest=61\r\nTest=89\r\nTest=107\r\n`, encoding);
+
 		const work = open();
 		const [first, , third] = (await work.read()).assignments;
 		await work.record(first!, { exponent: 61 });
 		await writeFile(file, "Test=127\r\n", { encoding, flag: "a" });
 		await work.record(third!, { exponent: 89 });
+
 		// The list was not rewritten for each line, if its encoding allows that.
 		expect((await text("worktodo.txt")).includes(";~#~=89")).toBe(encoding === "latin1");
+
 		// Another process takes over, as after a crash.
 		const next = open();
 		expect((await next.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 107, 127]);
+
 		await next.tidy();
 		expect((await readFile(file, encoding)).slice(notes.length)).toBe("Test=61\r\nTest=107\r\nTest=127\r\n");
 	});
@@ -70,6 +74,7 @@ describe("a folder with work", () => {
 		const seed = SEED;
 		const random = seeded(seed);
 		const primes = [61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937];
+
 		// Some assignments occur twice, some in two parts.
 		const lines = primes.flatMap((p, i) =>
 			i % 3 === 0 ? [`Test=${p},0,1`] : i % 3 === 1 ? [`Test=${p}`, `Test=${p}`] : [`PRP=1,2,${p},-1,0,0`],
@@ -79,18 +84,22 @@ describe("a folder with work", () => {
 			return line.includes(",0") ? [`${exponent} factors`, `${exponent} whole`] : [`${exponent} whole`];
 		});
 		await put("worktodo.txt", `; kept\n${lines.slice(0, 9).join("\n")}`);
+
 		const otherName = join(folder, "gimps-data/list");
 		if (hasLink) await link(join(folder, "worktodo.txt"), otherName);
 		await put("worktodo.add", `${lines.slice(9).join("\r\n")}\r\n`);
+
 		let kills = 0;
 		while (kills < MAX_KILLS && !(await finishesWithin(Math.floor(random() * 100)))) kills++;
 		if (kills === MAX_KILLS) await finishesWithin(undefined);
+
 		const results = (await text("results.json.txt")).trimEnd().split("\n");
 		const found = results.map((line) => JSON.parse(line) as { readonly exponent: number; readonly part: string });
 		const message = `seed ${seed}, ${kills} kills`;
 		expect(found.map(({ exponent, part }) => `${exponent} ${part}`).toSorted(), message).toEqual(expected.toSorted());
 		expect(await text("worktodo.txt"), message).toBe("; kept\n");
 		expect((await readdir(folder)).toSorted(), message).toEqual(["gimps-data", "results.json.txt", "worktodo.txt"]);
+
 		if (hasLink) expect(await readFile(otherName, "latin1"), message).toBe("; kept\n");
 		expect((await readdir(join(folder, "gimps-data"))).toSorted(), message).toEqual(
 			hasLink ? ["list", "reserve"] : ["reserve"],
@@ -115,6 +124,7 @@ describe("a folder with work", () => {
 	it("completes a result line that a power cut has truncated, and appends after those of other programs", async () => {
 		await put("worktodo.txt", "Test=61\nTest=89\n");
 		await put("results.json.txt", "not ours, cut sho");
+
 		const recording = {
 			key: "Test,,61",
 			rest: null,
@@ -122,6 +132,7 @@ describe("a folder with work", () => {
 			result: { line: '\n{"exponent":61}\n', offset: 17 },
 			count: null,
 		};
+
 		await put("results.json.txt", 'not ours, cut sho\n{"expo');
 		await put("gimps-data/recording.json", JSON.stringify(recording));
 		await open().recover();
@@ -146,6 +157,7 @@ describe("a folder with work", () => {
 		const work = open();
 		await put("worktodo.txt", "Test=61\n");
 		await work.read();
+
 		// A full disk leaves the lines in this file.
 		await put("worktodo.adding", "Test=89\n");
 		await put("worktodo.add", "Test=107\n");
@@ -157,10 +169,12 @@ describe("a folder with work", () => {
 		await put("worktodo.txt", "Test=61\n");
 		await work.read();
 		await put("worktodo.add", "Test=89\n");
+
 		// A folder in place of the temporary file makes the write fail, as a full disk would.
 		const obstacle = join(folder, "worktodo.txt.new");
 		await mkdir(obstacle);
 		await expect(work.read()).rejects.toThrow("worktodo.txt.new");
+
 		await rm(obstacle, { recursive: true });
 		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89]);
 	});
@@ -171,6 +185,7 @@ describe("a folder with work", () => {
 		async () => {
 			await put("worktodo.add", "Test=61\nTest=89\n");
 			await put("worktodo.adding", "Test=61\nTest=89\n");
+
 			const mount = 'mount --bind worktodo.add worktodo.add && exec "$@"';
 			const args = ["--mount", "sh", "-ec", mount, "sh", process.execPath, RECORDER, folder];
 			expect(spawnSync("unshare", args, { cwd: folder, encoding: "utf8" })).toMatchObject({ status: 0, stderr: "" });
@@ -192,11 +207,13 @@ describe("a folder with work", () => {
 	it("notices changes by other programs, and is empty if there are no files", async () => {
 		const work = open();
 		expect((await work.read()).assignments).toEqual([]);
+
 		await put("worktodo.txt", "Test=61\n");
 		const [first] = (await work.read()).assignments;
 		await put("worktodo.txt", "Test=89\nTest=61\n; \u00E4\n");
 		await work.record(first!, { exponent: 61 });
 		expect(await text("worktodo.txt")).toBe("Test=89\n; \u00E4\n");
+
 		// The user has removed this line in the meantime. Its result is still recorded.
 		const [second] = (await work.read()).assignments;
 		await put("worktodo.txt", "");
@@ -212,6 +229,7 @@ describe("a folder with work", () => {
 		const work = open();
 		const [first, ...others] = (await work.read()).assignments;
 		await work.record(first!, { exponent: 61 });
+
 		const left = (await work.read()).assignments;
 		expect(left).toHaveLength(2);
 		for (const [i, assignment] of left.entries()) expect(assignment).toBe(others[i]);
@@ -240,8 +258,10 @@ describe("a folder with work", () => {
 		const { assignments, refused } = await work.read();
 		expect(assignments.map(({ exponent }) => exponent)).toEqual([61, 89, 107]);
 		expect(refused).toEqual([]);
+
 		await work.record(assignments[1]!, { exponent: 89 });
 		expect(await exponents()).toEqual([61, 107]);
+
 		await work.record(assignments[0]!, { exponent: 61 });
 		await work.record(assignments[2]!, { exponent: 107 });
 		expect(await exponents()).toEqual([]);
@@ -251,13 +271,16 @@ describe("a folder with work", () => {
 	it("deletes the progress file of a result that the next process records", async () => {
 		await put("worktodo.txt", "Test=61\nTest=89\n");
 		for (const name of ["p61.stat", "p89.stat"]) await put(name, "Iter# = 1");
+
 		const stop = new AbortController();
 		const work = open(stop.signal);
 		const [first] = (await work.read()).assignments;
 		await put("worktodo.txt.lck", "");
+
 		const recorded = work.record(first!, { exponent: 61 });
 		stop.abort();
 		await expect(recorded).rejects.toThrow("abort");
+
 		await rm(join(folder, "worktodo.txt.lck"));
 		await open().recover();
 		expect((await readdir(folder)).toSorted()).toEqual(["gimps-data", "p89.stat", "results.json.txt", "worktodo.txt"]);
@@ -293,6 +316,7 @@ describe("a folder with work", () => {
 			result: { line: '{"exponent":61}\n', offset: 0 },
 			count: 1,
 		};
+
 		await put("results.json.txt", '{"exponent":61}\n');
 		await put("gimps-data/recording.json", `${JSON.stringify(recording)}\n`);
 		await open().recover();
@@ -323,6 +347,7 @@ describe("a folder with work", () => {
 			{ exponent: 89, worktype: "Cert", squarings: 7, aid: AID },
 		];
 		await put("results.json.txt", done.map((line) => `${JSON.stringify(line)}\n`).join(""));
+
 		const [doneLines, openLines] = [
 			[
 				`Test=${AID},61`,
@@ -342,6 +367,7 @@ describe("a folder with work", () => {
 			],
 		];
 		await put("worktodo.txt", [...doneLines, ...openLines].join("\n"));
+
 		const work = open();
 		const recorded = (await work.read()).assignments.map((assignment) => work.isRecorded(assignment));
 		expect(recorded).toEqual([...doneLines.map(() => true), ...openLines.map(() => false)]);
@@ -351,6 +377,7 @@ describe("a folder with work", () => {
 		await put("worktodo.txt", `Test=${AID},61\nTest=61\nPfactor=${AID},1,2,61,-1,5,1\n`);
 		const work = open();
 		const [withId, without, pfactor] = (await work.read()).assignments;
+
 		await put(
 			"results.json.txt",
 			`{"status":"NF","exponent":61,"worktype":"TF","aid":"${AID}"}\n{"status":"P","worktype":"LL","exponent":61}\n`,
@@ -358,10 +385,12 @@ describe("a folder with work", () => {
 		expect(work.isRecorded(withId!)).toBe(false);
 		expect(work.isRecorded(without!)).toBe(false);
 		expect(work.isRecorded(pfactor!)).toBe(false);
+
 		await put("results.json.txt", `cut\n{"status":"P","exponent":61,"worktype":"LL","aid":"${AID.toLowerCase()}"}\n`);
 		expect(work.isRecorded(withId!)).toBe(true);
 		expect(work.isRecorded(without!)).toBe(false);
 		expect(work.isRecorded(pfactor!)).toBe(false);
+
 		await put("results.json.txt", `{"status":"F","exponent":61,"worktype":"TF","aid":"${AID}"}\n`);
 		expect(work.isRecorded(withId!)).toBe(true);
 		expect(work.isRecorded(without!)).toBe(false);
@@ -377,6 +406,7 @@ describe("a folder with work", () => {
 			const [first] = (await work.read()).assignments;
 			await put(`${name}.lck`, "");
 			const recorded = work.record(first!, { exponent: 61 });
+
 			// The process may be killed at any time, so results that wait for a while are written to the
 			// write-ahead log.
 			await until("the result is in the write-ahead log", async () =>
@@ -386,6 +416,7 @@ describe("a folder with work", () => {
 			await expect(recorded).rejects.toThrow("enough");
 			expect((await readdir(folder)).includes("results.json.txt")).toBe(false);
 			expect(await text("worktodo.txt")).toBe("Test=61\n");
+
 			await rm(join(folder, `${name}.lck`));
 			await open().recover();
 			expect(await text("worktodo.txt")).toBe("");
@@ -399,16 +430,22 @@ describe("a folder with work", () => {
 		const work = open(stop.signal);
 		const [first] = (await work.read()).assignments;
 		await put("results.json.txt.lck", "");
+
 		const recorded = work.record(first!, { status: "P", exponent: 61, res64: "0000" });
 		await until("the result is in the write-ahead log", async () =>
 			(await text("gimps-data/recordings.json")).includes("res64"),
 		);
 		stop.abort(new Error("enough"));
 		await expect(recorded).rejects.toThrow("enough");
+
 		await rm(join(folder, "results.json.txt.lck"));
 		await put("gimps-data/recordings.json", (await text("gimps-data/recordings.json")).replace("0000", "0010"));
+
 		const logged: string[] = [];
-		const log = (line: string): void => void logged.push(line);
+		const log = (line: string): void => {
+			logged.push(line);
+		};
+
 		await new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), ...dependencies, log }).recover();
 		expect(logged).toEqual([expect.stringContaining("recordings.json contains a damaged result")]);
 		expect(await text("worktodo.txt")).toBe("Test=61\n");
@@ -428,12 +465,14 @@ describe("a folder with work", () => {
 			const work = open(stop.signal);
 			const [first] = (await work.read()).assignments;
 			await put("results.json.txt.lck", "");
+
 			const recorded = work.record(first!, { exponent: 61 });
 			await until("the result is in the write-ahead log", async () =>
 				(await text("gimps-data/recordings.json")).includes("exponent"),
 			);
 			stop.abort(new Error("enough"));
 			await expect(recorded).rejects.toThrow("enough");
+
 			await rm(join(folder, "results.json.txt.lck"));
 			await put("worktodo.txt", meanwhile);
 			await open().recover();
@@ -446,21 +485,26 @@ describe("a folder with work", () => {
 		await put("worktodo.txt", "Test=61,20,0\nPRP=N/A,1,2,89,-1,20,1\n");
 		const work = open();
 		const [first, second] = (await work.read()).assignments;
+
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		await put("worktodo.txt.lck", "");
+
 		const recorded = work.record(
 			first!,
 			{ exponent: 61, worktype: "TF" },
 			{ factoringDone: { tfBits: 30, testsSaved: 2 } },
 		);
+
 		await put("tmp8n3d", `Test=${AID},61,20,0\nDoubleCheck=${AID.replace("0", "F")},89,20,0\n`);
 		await rename(join(folder, "tmp8n3d"), join(folder, "worktodo.txt"));
 		await rm(join(folder, "worktodo.txt.lck"));
 		expect(await recorded).toEqual({ exponent: 61, worktype: "TF", aid: AID });
 		expect(await text("worktodo.txt")).toBe(`Test=${AID},61,30,0\nDoubleCheck=${AID.replace("0", "F")},89,20,0\n`);
+
 		await work.record(first!, { exponent: 61, worktype: "LL" });
 		await work.record(second!, { exponent: 89, worktype: "PRP-3" });
 		expect(await text("worktodo.txt")).toBe("");
+
 		const ids = (await text("results.json.txt")).trimEnd().split("\n");
 		expect(ids.map((line) => JSON.parse(line).aid)).toEqual([AID, AID, AID.replace("0", "F")]);
 	});
@@ -469,13 +513,16 @@ describe("a folder with work", () => {
 		for (const name of ["worktodo-0.txt", "worktodo.ini", "worktodo (1).txt", "worktodo.txt.lck", "notes.txt"]) {
 			await put(name, "");
 		}
+
 		expect(/only (.*): rename/.exec(ignoredListsWarning(folder)!)?.[1]?.split(", ").toSorted()).toEqual([
 			"worktodo (1).txt",
 			"worktodo-0.txt",
 			"worktodo.ini",
 		]);
+
 		await put("worktodo.txt", "");
 		expect(ignoredListsWarning(folder)).toBeUndefined();
+
 		await put("worktodo-1.txt", "PRP=1,2,4409,-1,70,0\n");
 		expect(ignoredListsWarning(folder)).toMatch(/^worktodo-1\.txt contains work started by PRPLL/);
 	});

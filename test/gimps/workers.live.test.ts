@@ -53,7 +53,10 @@ describe("the workers of a folder", () => {
 		options: Partial<ConstructorParameters<typeof Workers>[0]> = {},
 	): Promise<void> {
 		await writeFile(join(folder, "worktodo.txt"), `${lines.join("\n")}\n`);
-		const log = (line: string): void => void logged.push(line);
+		const log = (line: string): void => {
+			logged.push(line);
+		};
+
 		const work = new WorkFolder({
 			folder,
 			dataDir: join(folder, "gimps-data"),
@@ -109,12 +112,15 @@ describe("the workers of a folder", () => {
 		await start(["Test=13", "DoubleCheck=13", "Test=17", "Test=19"]);
 		await untilRunning(13, 17);
 		expect(queue()).toBe("1: 13,2: 17 of 4");
+
 		engine.finish(17);
 		await untilRunning(13, 19);
 		expect(queue()).toBe("1: 13,3: 19 of 4");
+
 		engine.finish(13);
 		await untilRunning(19, 13);
 		expect(queue()).toBe("3: 19,4: 13 of 4");
+
 		engine.finish(19);
 		engine.finish(13);
 		expect(await ended).toBe(true);
@@ -143,17 +149,21 @@ describe("the workers of a folder", () => {
 	it("add new lines while all workers are busy, so that a second worktodo.add does not overwrite the first", async () => {
 		await start(["Test=13", "Test=17"]);
 		await untilRunning(13, 17);
+
 		for (const added of ["Test=19\n", "Test=no\nTest=31\n"]) {
 			await writeFile(join(folder, "aside"), added);
 			await rename(join(folder, "aside"), join(folder, "worktodo.add"));
 			await until("worktodo.add is merged", () => !existsSync(join(folder, "worktodo.add")));
 		}
 		expect(await worktodo()).toBe("Test=13\nTest=17\nTest=19\nTest=no\nTest=31\n");
+
 		await until("the invalid line is reported", () => logged.some((line) => line.includes("Test=no")));
 		expect(queue()).toBe("1: 13,2: 17 of 4");
+
 		// While all workers have work, they do not wait for another program that has locked the list.
 		lockWorktodo();
 		await writeFile(join(folder, "worktodo.txt"), "Test=13\n");
+
 		using polls = vi.spyOn(WorkFolder.prototype, "isLocked", "get");
 		await until("the folder is still polled", () => polls.mock.calls.length >= 2);
 		expect(logged.join()).not.toContain("waiting");
@@ -164,6 +174,7 @@ describe("the workers of a folder", () => {
 		const ids = ["A", "B", "C"].map((digit) => digit.repeat(32));
 		await start(["Test=13", "PRP=0,1,2,17,-1", "; mine", "DoubleCheck=N/A,13"]);
 		await untilRunning(13, 17);
+
 		// AutoPrimeNet holds the lock while it asks the server, and then replaces the file.
 		lockWorktodo();
 		engine.finish(13);
@@ -171,15 +182,18 @@ describe("the workers of a folder", () => {
 			join(folder, "tmp3qz_"),
 			`Test=${ids[0]},13\nPRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`,
 		);
+
 		await rename(join(folder, "tmp3qz_"), join(folder, "worktodo.txt"));
 		await untilRunning(17);
 		await rm(join(folder, "worktodo.txt.lck"));
 		await untilRunning(17, 13);
 		expect(await worktodo()).toBe(`PRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
 		expect(queue()).toBe("2: 17,3: 13 of 3");
+
 		for (const exponent of [17, 13]) engine.finish(exponent);
 		expect(await ended).toBe(true);
 		expect(await worktodo()).toBe("; mine\n");
+
 		const found = (await results()).map(({ exponent, aid }) => `${String(exponent)} ${String(aid)}`);
 		expect(found).toEqual([`13 ${ids[0]}`, `17 ${ids[1]}`, `13 ${ids[2]}`]);
 	});
@@ -187,12 +201,14 @@ describe("the workers of a folder", () => {
 	it("search for factors as far as the line says, and then test; each result is written before the next step starts", async () => {
 		await start(["Test=61,20,0"], { workers: 1 });
 		await untilRunning(61);
+
 		// The line receives its id in the meantime.
 		await writeFile(join(folder, "worktodo.txt"), `Test=${AID},61,20,0\n`);
 		engine.finish(61, { method: "TF", exponent: 61, from: 20, bits: 24, factor: null, seconds: 1 });
 		await until("the line is updated", async () => (await worktodo()) === `Test=${AID},61,24,0\n`);
 		await untilRunning(61);
 		engine.finish(61, { method: "P-1", exponent: 61, b1: 300, b2: 0, transformLength: 0, factor: null, seconds: 1 });
+
 		await until("the line is updated", async () => (await worktodo()) === `Test=${AID},61,24,1\n`);
 		await untilRunning(61);
 		engine.finish(61);
@@ -212,6 +228,7 @@ describe("the workers of a folder", () => {
 		await start([line], { workers: 1 });
 		await untilRunning(67);
 		engine.finish(67, trial);
+
 		if (trial.factor === null) {
 			await until("P-1 is asked for", () => engine.running.length === 1);
 			engine.finish(67, {
@@ -224,6 +241,7 @@ describe("the workers of a folder", () => {
 				seconds: 1,
 			});
 		}
+
 		expect(await ended).toBe(true);
 		expect(await results()).toMatchObject([{ status: "F", exponent: 67, factors: ["193707721"] }]);
 		expect(await worktodo()).toBe("");
@@ -279,6 +297,7 @@ describe("the workers of a folder", () => {
 	it("skip a line that the engine cannot do, report that once, and do the others", async () => {
 		await start(["Test=13", "Test=17"], { workers: 1 });
 		await untilRunning(13);
+
 		engine.fail(13, "it is broken");
 		await untilRunning(17);
 		engine.finish(17);
@@ -300,14 +319,17 @@ describe("the workers of a folder", () => {
 		await start([`Cert=${AID},1,2,13,-1,5`, "Test=17"], { workers: 1 });
 		await untilRunning(17);
 		expect(logged).toEqual([`Cert of M13: waiting for its start value, ${file}`]);
+
 		await writeFile(file, "x");
 		engine.finish(17);
 		expect(await ended).toBe(false);
+
 		await writeFile(file, new Uint8Array([3, 0]));
 		await start([`Cert=${AID},1,2,13,-1,5`], { workers: 1 });
 		await untilRunning(13);
 		engine.finish(13);
 		expect(await ended).toBe(true);
+
 		const sha3 = certificateHash(littleEndian(powerResidue(13, 5, 3n), 2));
 		expect((await results()).at(-1)).toMatchObject({ exponent: 13, worktype: "Cert", "sha3-hash": sha3, aid: AID });
 		expect(existsSync(file)).toBe(false);
@@ -321,9 +343,11 @@ describe("the workers of a folder", () => {
 		await writeFile(join(folder, "worktodo.txt"), `Test=17\nTest=19\nCert=${AID},1,2,13,-1,5\n`);
 		await untilRunning(19, 13);
 		expect(queue()).toBe("2: 19,1: 13 of 3");
+
 		engine.finish(13);
 		await untilRunning(19, 17);
 		expect(queue()).toBe("2: 19,3: 17 of 3");
+
 		for (const exponent of [19, 17]) engine.finish(exponent);
 		expect(await ended).toBe(true);
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([13, 19, 17]);
@@ -337,6 +361,7 @@ describe("the workers of a folder", () => {
 		await writeFile(join(folder, "worktodo.add"), "Test=19\n");
 		await until("the added line is read", () => queue() === "1: 13,2: 17 of 3");
 		isPaused = false;
+
 		// Each worker has its own timer, so either may resume first.
 		await until("both tests resume", () => String(engine.running.toSorted((a, b) => a - b)) === "13,17");
 		pause();
@@ -355,6 +380,7 @@ describe("the workers of a folder", () => {
 		await untilRunning();
 		await writeFile(join(folder, "worktodo.txt"), list);
 		await until("the list is read", () => queue() === "1: 13 of 2");
+
 		isPaused = false;
 		await untilRunning(13);
 		engine.finish(13);

@@ -26,9 +26,11 @@ describe("the text of a work file", () => {
 					expect(new Worktodo(after).matching(key)).toHaveLength(worktodo.matching(key).length - 1);
 					expect(new Worktodo(after).assignments).toHaveLength(worktodo.assignments.length - 1);
 					expect(new Worktodo(after).refused).toEqual(worktodo.refused);
+
 					const start = commonPrefixLength(text, after);
 					expect(text.slice(0, start) + text.slice(start + text.length - after.length)).toBe(after);
 				}
+
 				expect(worktodo.replace("no such work").text).toBe(text);
 			}),
 		);

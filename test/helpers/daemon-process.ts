@@ -90,6 +90,7 @@ export class DaemonProcess {
 		});
 		this.child.stdout!.setEncoding("utf8").on("data", (text: string) => (this.stdout += text));
 		this.child.stderr!.setEncoding("utf8").on("data", (text: string) => (this.stderr += text));
+
 		// `ended` also waits until the whole output has been read. The event "close" cannot be used: it
 		// does not fire after disconnect().
 		const read = [this.child.stdout!, this.child.stderr!].map((stream) => finished(stream).catch(() => undefined));

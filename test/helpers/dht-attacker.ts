@@ -24,11 +24,18 @@ export class DhtAttacker {
 	async send(text: string | Buffer, key: string): Promise<string> {
 		const stream = this.#dht.connect(Buffer.from(key, "base64url"));
 		this.#streams.push(stream);
+
 		const received: Buffer[] = [];
-		stream.on("error", () => {}).on("data", (chunk: Buffer) => void received.push(chunk));
+		stream
+			.on("error", () => {})
+			.on("data", (chunk: Buffer) => {
+				received.push(chunk);
+			});
+
 		const closed = new Promise((resolve) => stream.on("close", resolve));
 		await once(stream, "open");
 		stream.write(Buffer.from(text));
+
 		// The node may reset the connection, which is not an error here.
 		await closed;
 		return Buffer.concat(received).toString("latin1");

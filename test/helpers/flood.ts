@@ -101,6 +101,7 @@ export async function measureUnderFlood(lab: AttackLab, pid: number, kind: Flood
 	const initialBytes = residentBytes(node);
 	const attacker = lab.program("node", floodProgram(kind));
 	await attacker.until("it floods", () => attacker.reports.length > 0);
+
 	let maxBytes = 0;
 	const sampling = setInterval(() => (maxBytes = Math.max(maxBytes, residentBytes(node))), SAMPLE_EVERY_MS);
 	try {

@@ -45,5 +45,6 @@ export function builtFoldersUsedBy(root: string, files: readonly string[]): stri
 			if (isFile && !isTypeOnly) reached.add(target);
 		}
 	}
+
 	return [...folders];
 }

@@ -44,12 +44,14 @@ export class NetworkLab {
 	static async open(hosts: readonly string[], hostsFile: string): Promise<NetworkLab> {
 		const entries = hosts.map((host, index) => `10.77.0.${index + 1} ${host}\n`);
 		writeFileSync(hostsFile, `127.0.0.1 localhost\n${entries.join("")}`);
+
 		// This process ends when its stdin is closed, and with it all processes in its namespace.
 		const flags = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 		const holder = spawn("unshare", [...flags, "sh", "-c", "echo open; exec cat"], {
 			stdio: ["pipe", "pipe", "inherit"],
 		});
 		await once(holder.stdout, "data");
+
 		const lab = new NetworkLab(holder, hosts);
 		try {
 			lab.#build(hostsFile);
@@ -57,6 +59,7 @@ export class NetworkLab {
 			await lab.close();
 			throw error;
 		}
+
 		return lab;
 	}
 

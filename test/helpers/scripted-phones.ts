@@ -19,6 +19,7 @@ async function connect(localAddress: string): Promise<WebSocket> {
 		socket.send(
 			JSON.stringify({ msg_type: "PING", msg_id: ++count, msg_forwarder: id, msg_originator: id, ttl: 0, data: null }),
 		);
+
 	socket.on("open", () => {
 		ping();
 		setInterval(ping, 2_000);

@@ -32,12 +32,14 @@ export class SharedDisk {
 		const mount = `bindfs ${this.#folder} ${this.#folder}`;
 		const script = `echo ${name} > /proc/sys/kernel/hostname; ip link set lo up; ${mount}; echo open; exec cat`;
 		const namespaces = ["--mount", "--uts", "--net"];
+
 		// bindfs ends with the namespace of process ids.
 		const holder = spawn("unshare", [...namespaces, "--pid", "--fork", "--kill-child", "sh", "-ec", script], {
 			stdio: ["pipe", "pipe", "inherit"],
 		});
 		this.#holders.push(holder);
 		await once(holder.stdout, "data");
+
 		const init = String(descendants(holder.pid!)[0]);
 		return {
 			program: ["nsenter", "--target", init, ...namespaces, "--", process.execPath, CLI],

@@ -39,6 +39,7 @@ export class SystemdMachine {
 
 	async boot(): Promise<void> {
 		mkdirSync(this.#cgroup);
+
 		// The container ends with this process, even if that is killed.
 		const unshare = ["setpriv", "--pdeathsig=KILL", "unshare", ...NAMESPACES, "--fork", "--kill-child"];
 		const script = ["sh", BOOT_SCRIPT, this.root, PROGRAM, process.execPath];
@@ -46,12 +47,15 @@ export class SystemdMachine {
 			stdio: ["ignore", "pipe", "inherit"],
 		});
 		this.#holder = holder;
+
 		// Before that output, a command would still see the real computer's files.
 		let isMounted = false;
 		holder.stdout.on("data", () => (isMounted = true));
+
 		const failure = (): string | undefined => (this.#isUp ? undefined : "the container has ended");
 		await until("the container has its own files", () => isMounted, TIMEOUT_MS, failure);
 		this.init = descendants(holder.pid!)[0]!;
+
 		const hasBooted = async (): Promise<boolean> =>
 			/^(running|degraded)/.test((await this.run("root", "systemctl is-system-running --wait")).out);
 		await until("systemd has booted", hasBooted, TIMEOUT_MS, failure);

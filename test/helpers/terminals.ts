@@ -37,12 +37,14 @@ export function terminalsOn(host: readonly [string, ...string[]], folder: string
 			stripVTControlCharacters(await coloured())
 				.replaceAll(/ +$/gm, "")
 				.trimEnd();
+
 		const shows = (pattern: RegExp) =>
 			until(`"${command}" shows ${pattern}`, async () => {
 				const shown = await text();
 				if (!pattern.test(shown)) throw new Error(`it shows\n${shown}`);
 				return shown;
 			});
+
 		const ended = () => shows(/\[exit \d+\]$/);
 		return { coloured, text, shows, ended, interrupt: () => tmux("send-keys", "-t", name, "C-c").then(ended) };
 	};

@@ -28,6 +28,7 @@ export class TestBed {
 	async node(args: readonly string[] = [], options?: ProcessOptions): Promise<RunningNode> {
 		const portIndex = args.indexOf("--port");
 		const port = portIndex === -1 ? await freePorts() : Number(args[portIndex + 1]);
+
 		// With the lowest priority the search would stop while other tests run.
 		const fixed = ["--http", "0", "--data-dir", this.folder(), "--nice", "0", ...QUICK];
 		const chosen = [
@@ -53,7 +54,10 @@ export class TestBed {
 		const processes = this.#processes.splice(0);
 		// Nodes are asked to end if possible, because the children of a killed node run a moment
 		// longer.
-		for (const started of processes) if (!started.hasEnded) started.child.kill("SIGTERM");
+		for (const started of processes) {
+			if (!started.hasEnded) started.child.kill("SIGTERM");
+		}
+
 		const killer = setTimeout(() => processes.forEach((started) => started.child.kill("SIGKILL")), 5_000);
 		await Promise.all(processes.map((started) => started.ended.catch(() => undefined)));
 		clearTimeout(killer);

@@ -33,11 +33,13 @@ export async function until<T>(
 		} catch (error) {
 			reason = `: ${String(error)}`;
 		}
+
 		const whyAborted = abortReason();
 		if (whyAborted !== undefined) throw new Error(`stopped waiting until ${what}: ${whyAborted}`);
 		if (performance.now() - waitingSince > timeoutMs) {
 			throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
 		}
+
 		const minPauseMs = startedAt - waitingSince > LONG_WAIT.afterMs ? LONG_WAIT.minPauseMs : MIN_PAUSE_MS;
 		await sleep(Math.min(MAX_PAUSE_MS, Math.max(minPauseMs, PAUSE_FACTOR * (performance.now() - startedAt))));
 	}

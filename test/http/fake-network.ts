@@ -57,6 +57,7 @@ export async function startFakeNetwork(options: {
 	const nodeServers = await Promise.all(
 		fakes.map((fake) => startNodeHttp({ host: "127.0.0.1", port: 0, view: fake, control: fake })),
 	);
+
 	const cluster = new FakeCluster(ids);
 	const peers = peersByNode(ids, options.links ?? null);
 	const network = {
@@ -67,14 +68,17 @@ export async function startFakeNetwork(options: {
 	};
 	const find = (exponent: number, finder: number, at = Date.now() / 1_000) =>
 		spread(network, { exponent, finder, at, msg_id: exponent, ttl: 2 });
+
 	for (const fake of fakes) {
 		fake.onRumour = (msg_id, hops) =>
 			spread(network, { exponent: 2, finder: fake.current.id, at: Date.now() / 1_000, msg_id, ttl: hops - 1 });
 	}
+
 	const count = options.finds ?? EXPONENTS.length;
 	for (const [index, exponent] of EXPONENTS.slice(0, count).entries()) {
 		find(exponent, ids[(index * 7 + 1) % ids.length]!, now - 20 - (count - 1 - index) ** 2);
 	}
+
 	for (const [index, fake] of fakes.entries()) fake.set(stateOf(index, peers.get(ids[index]!)!, now));
 	const dashboard = await startClusterHttp({
 		host: "127.0.0.1",
@@ -132,6 +136,7 @@ function spread(
 	const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent };
 	const byId = new Map(fakes.map((fake) => [fake.current.id, fake]));
 	const informed = new Set([finder]);
+
 	const accept = (node: number, timestamp: number) => {
 		if (exponent === 2) return;
 		const fake = byId.get(node)!;
@@ -143,6 +148,7 @@ function spread(
 			biggest_prime_sender: finder,
 		});
 	};
+
 	accept(finder, at);
 	const inTransit: { from: number; to: number; ttl: number; sent: number; arrived: number }[] = [];
 	const forward = (from: number, source: number, ttl: number, sent: number) => {
@@ -153,11 +159,13 @@ function spread(
 		}
 	};
 	forward(finder, finder, initialTtl, at + 0.006);
+
 	while (inTransit.length > 0) {
 		inTransit.sort((a, b) => a.arrived - b.arrived);
 		const { from, to, ttl, sent, arrived } = inTransit.shift()!;
 		byId.get(from)!.log({ ...message, msg_forwarder: from, ttl, timestamp: sent, peer: to });
 		if (isCut(from, to) || !byId.get(to)!.current.awake) continue;
+
 		const isFirstCopy = !informed.has(to);
 		informed.add(to);
 		byId.get(to)!.log({
@@ -170,6 +178,7 @@ function spread(
 			...(isFirstCopy ? {} : { duplicate: true as const }),
 		});
 		if (!isFirstCopy) continue;
+
 		accept(to, arrived + 0.8 + 3 * pseudoRandom(to + exponent));
 		if (ttl > 0) forward(to, from, ttl - 1, arrived + 0.001);
 	}

@@ -75,7 +75,9 @@ export class FakeNode implements NodeView, NodeControl {
 	set(fields: Partial<NodeState> & Readonly<Record<string, unknown>>): void {
 		this.current = { ...this.current, ...fields };
 		if (Array.isArray(fields.discoveries)) {
-			for (const discovery of fields.discoveries) if (discovery !== null) this.#messageLog.discovered(discovery);
+			for (const discovery of fields.discoveries) {
+				if (discovery !== null) this.#messageLog.discovered(discovery);
+			}
 		}
 		for (const confirmation of fields.confirmations ?? []) this.#messageLog.confirmed(confirmation);
 	}
@@ -128,6 +130,7 @@ export class FakeNode implements NodeView, NodeControl {
 	rumour(hops: number | null): number | null {
 		this.commands.push(`rumour ${hops}`);
 		if (!this.current.awake) return null;
+
 		this.set({ msg_id: this.current.msg_id + 1 });
 		const { msg_id } = this.current;
 		this.#messageLog.startedRumour(msg_id);

@@ -62,11 +62,17 @@ describe("/PORT/ENDPOINT", () => {
 		const response = await fetch(`${dashboard.url}/5001/events`);
 		// Without this header nginx would buffer the events.
 		expect(response.headers.get("x-accel-buffering")).toBe("no");
+
 		let text = "";
-		const ended = response
-			.body!.pipeThrough(new TextDecoderStream())
-			.pipeTo(new WritableStream({ write: (chunk) => void (text += chunk) }));
+		const ended = response.body!.pipeThrough(new TextDecoderStream()).pipeTo(
+			new WritableStream({
+				write: (chunk) => {
+					text += chunk;
+				},
+			}),
+		);
 		await expect.poll(() => text).toContain("event: state");
+
 		await servers[0]?.close();
 		await ended;
 	});
@@ -91,6 +97,7 @@ describe("/PORT/ENDPOINT", () => {
 			response.end("OK");
 		}).listen(0, "127.0.0.1");
 		await once(foreign, "listening");
+
 		const { port } = foreign.address() as AddressInfo;
 		const other = await startClusterHttp({
 			host: "127.0.0.1",
@@ -100,6 +107,7 @@ describe("/PORT/ENDPOINT", () => {
 		expect(await request(`${other.url}/5009/reset`)).toMatchObject({ status: 405, headers: { allow: "POST" } });
 		expect((await request(`${other.url}/5009/reset`, "POST")).status).toBe(200);
 		expect(requested.filter((url) => url === "/reset")).toHaveLength(1);
+
 		await other.close();
 		foreign.close();
 	});
@@ -115,6 +123,7 @@ describe("/PORT/ENDPOINT", () => {
 		const control = new FakeCluster([5001]);
 		const other = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [], cluster: control });
 		servers.push(other);
+
 		for (const [method, path] of [
 			["GET", "kill/5001"],
 			["POST", "kill/Cole"],
@@ -123,6 +132,7 @@ describe("/PORT/ENDPOINT", () => {
 			const answer = await request(`${other.url}/cluster/${path}`, method);
 			expect(answer).toMatchObject({ status: 404, body: expect.stringMatching(/POST requests: .*\/kill\/NODE/) });
 		}
+
 		expect(control.commands).toEqual([]);
 		expect((await request(`${other.url}/cluster/kill/5001`, "POST")).status).toBe(200);
 	});
@@ -150,6 +160,7 @@ describe("/nodes/events", () => {
 		);
 		expect(events[0]).toMatchObject({ event: "nodes" });
 		expect(JSON.parse(events[0]?.data ?? "")).toMatchObject([{ node: 0, id: 5001 }, { node: 1 }]);
+
 		const states = events.filter(({ event }) => event === "state").map(({ data }) => JSON.parse(data));
 		expect(new Map(states.map(({ node, state }) => [node, state.id]))).toEqual(
 			new Map([
@@ -157,6 +168,7 @@ describe("/nodes/events", () => {
 				[1, 5002],
 			]),
 		);
+
 		const messages = events.filter(({ event }) => event === "message").map(({ data }) => JSON.parse(data));
 		expect(new Map(messages.map(({ node, sequence, entries }) => [node, [sequence, entries[0].msg_id]]))).toEqual(
 			new Map([
@@ -169,6 +181,7 @@ describe("/nodes/events", () => {
 	test("reports that a node has stopped, and that it is back", async () => {
 		const [fake] = fakes;
 		if (fake === undefined) throw new Error("no fake");
+
 		let step = 0;
 		const port = Number(new URL(servers[0]?.url ?? "").port);
 		const events = await eventsUntil(`${dashboard.url}/nodes/events`, ({ event, data }) => {
@@ -194,8 +207,10 @@ describe("/nodes/events", () => {
 			response.writeHead(403).end(`start it with --http-allow lab1\n${"x".repeat(9_000)}`),
 		);
 		await new Promise<void>((resolve) => node.listen(port, "127.0.0.1", resolve));
+
 		const other = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [{ url: `http://127.0.0.1:${port}` }] });
 		servers.push(other);
+
 		const events = await eventsUntil(`${other.url}/nodes/events`, ({ event }) => event === "reach");
 		expect(JSON.parse(events.at(-1)?.data ?? "").reason).toMatch(
 			/^it answered 403 start it with --http-allow lab1\nx{1,400}$/,
@@ -223,6 +238,7 @@ describe("/nodes/events", () => {
 	test("on the page of a single node contains this node and the given peers", async () => {
 		const [first] = fakes;
 		if (first === undefined) throw new Error("no fake");
+
 		const own = await startNodeHttp({
 			host: "127.0.0.1",
 			port: 0,
@@ -231,6 +247,7 @@ describe("/nodes/events", () => {
 			peerUrls: [servers[1]?.url ?? ""],
 		});
 		servers.push(own);
+
 		const events = await eventsUntil(
 			`${own.url}/nodes/events`,
 			(_, all) => all.filter(({ event }) => event === "state").length === 2,
@@ -250,8 +267,10 @@ describe("/nodes/events", () => {
 		const message = { ...pingEntry(7, 5001, 5002, false), msg_type: "PRIME", ttl: 2, data: 521 };
 		fakes[0]?.log(message);
 		fakes[0]?.set({ discoveries: [{ exponent: 521, finder: 5001, timestamp: 100 }] });
+
 		const first = await open();
 		await expect.poll(() => finds(first)).toHaveLength(1);
+
 		const stored = await finds(first);
 		expect(stored).toMatchObject([
 			{
@@ -262,18 +281,23 @@ describe("/nodes/events", () => {
 				agreed: { 5001: 100 },
 			},
 		]);
+
 		await servers[0]?.close();
 		await first.close();
+
 		// Lines that are incomplete or were changed are skipped.
 		await appendFile(
 			join(folder, "finds.jsonl"),
 			'{"exponent":607,"finder":5001,"found":1,"agreed":null}\n{"exponent":607,',
 		);
+
 		const second = await open();
 		await expect.poll(() => finds(second)).toEqual(stored);
+
 		const events = await eventsUntil(`${second.url}/nodes/events`, ({ event }) => event === "find");
 		expect(JSON.parse(events.at(-1)?.data ?? "")).toEqual(stored[0]);
 		await second.close();
+
 		// Another cluster in the same folder shows only its own primes.
 		const others = [{ port: 5002, url: servers[1]?.url ?? "" }];
 		const third = await startClusterHttp({
@@ -292,18 +316,22 @@ describe("/nodes/events", () => {
 		const wrongNow = () => Date.now() / 1_000 - 3_600;
 		const rightFinds = fake.finds.bind(fake);
 		fake.finds = (after) => ({ ...rightFinds(after), now: wrongNow() });
+
 		// One prime was found before the clock was set back, and one after that.
 		const times = [Date.now() / 1_000 - 60, wrongNow()];
 		fake.set({
 			discoveries: times.map((timestamp, index) => ({ exponent: [521, 607][index]!, finder: 5001, timestamp })),
 		});
+
 		const isFind = ({ event }: { readonly event: string }): boolean => event === "find";
 		const events = await eventsUntil(`${dashboard.url}/nodes/events`, (_, all) => all.filter(isFind).length === 2);
 		const ages = events.filter(isFind).map(({ data }) => Date.now() / 1_000 - JSON.parse(data).found);
 		for (const age of ages) expect(Math.abs(age)).toBeLessThan(600);
+
 		// A state that was sent before the clock was measured has no correction, so this waits for a
 		// new one.
 		fake.set({ name: "renamed" });
+
 		const stateEvents = await eventsUntil(
 			`${dashboard.url}/nodes/events`,
 			({ event, data }) => event === "state" && JSON.parse(data).state.name === "renamed",

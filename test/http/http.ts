@@ -44,6 +44,7 @@ export async function eventsUntil(
 		signal: AbortSignal.any([disconnect.signal, AbortSignal.timeout(TIMEOUT_MS)]),
 	});
 	if (response.body === null) throw new Error("no stream");
+
 	const events: ServerEvent[] = [];
 	for await (const parsed of response.body
 		.pipeThrough(new TextDecoderStream())
@@ -52,6 +53,7 @@ export async function eventsUntil(
 		events.push(event);
 		if (isLast(event, events)) break;
 	}
+
 	disconnect.abort();
 	return events;
 }

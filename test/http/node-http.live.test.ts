@@ -43,6 +43,7 @@ describe("endpoints of a node", () => {
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
 		socket.write(healthCheck);
 		await expect.poll(() => answers).toMatch(/OK$/);
+
 		socket.write(healthCheck);
 		await expect.poll(() => answers.match(/HTTP\/1\.1 200/g)).toHaveLength(2);
 		socket.destroy();
@@ -61,12 +62,14 @@ describe("endpoints of a node", () => {
 			connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}),
 		);
 		await expect.poll(() => refused).toBe(200 - 128);
+
 		// Only Linux has a second loopback address by default.
 		if (process.platform === "linux") {
 			const other = connect({ port: Number(new URL(bounded.url).port), host: "127.0.0.1", localAddress: "127.0.0.2" });
 			other.write("GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n");
 			expect((await other.toArray()).join(""), "another address is still served").toContain("200 OK");
 		}
+
 		for (const socket of sockets) socket.destroy();
 		await until("it answers", async () => (await request(`${bounded.url}/healthz`)).status === 200);
 		await bounded.close();
@@ -79,8 +82,10 @@ describe("endpoints of a node", () => {
 			const socket = connect({ port: Number(port), host: "127.0.0.1", allowHalfOpen: true }).on("error", () => {});
 			socket.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
 			expect(String(await once(socket, "data"))).toContain("403 Forbidden");
+
 			if (how === "resets its connection") socket.resetAndDestroy();
 			expect((await request(`${http.url}/healthz`)).status).toBe(200);
+
 			// This would never resolve if the server kept the refused connection open.
 			await http.close();
 			socket.destroy();
@@ -92,7 +97,9 @@ describe("endpoints of a node", () => {
 		const options = { host: "127.0.0.1", port: 0, view: fake, control: fake };
 		const withWebSockets = await startNodeHttp({
 			...options,
-			upgrade: (_request, _incoming, socket) => void upgraded.push(socket),
+			upgrade: (_request, _incoming, socket) => {
+				upgraded.push(socket);
+			},
 		});
 		const { host, port } = new URL(withWebSockets.url);
 		for (let count = 0; count < 200; count++) {
@@ -100,8 +107,10 @@ describe("endpoints of a node", () => {
 				.on("error", () => {})
 				.write(`GET /connect HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n`);
 		}
+
 		await until("all are connected", () => upgraded.length === 200);
 		expect((await request(`${withWebSockets.url}/healthz`)).status).toBe(200);
+
 		for (const socket of upgraded) socket.destroy();
 		await withWebSockets.close();
 	});
@@ -131,10 +140,12 @@ describe("endpoints of a node", () => {
 		});
 		expect((await request(`${http.url}/5001/rumour?hops=1`, "POST")).status).toBe(200);
 		expect((await request(`${http.url}/rumour`, "POST")).status).toBe(200);
+
 		for (const hops of ["0", "5", "x", "-1", "1e0"]) {
 			expect((await request(`${http.url}/rumour?hops=${hops}`, "POST")).status).toBe(400);
 		}
 		expect(fake.commands).toEqual(["rumour 3", "rumour 1", "rumour null"]);
+
 		fake.set({ awake: false });
 		expect(await request(`${http.url}/rumour`, "POST")).toMatchObject({
 			status: 409,
@@ -145,6 +156,7 @@ describe("endpoints of a node", () => {
 	test("commands are refused by GET, from other websites, and with a wrong host name", async () => {
 		const host = new URL(http.url).host;
 		expect(await request(`${http.url}/sleep`)).toMatchObject({ status: 405, body: '{"error":"sleep requires POST"}' });
+
 		const forged = await request(`${http.url}/sleep`, "POST", { origin: "http://evil.example" });
 		expect(forged.status).toBe(403);
 		expect(forged.body).toMatch(/^refused: [^\n]+\n$/);
@@ -166,6 +178,7 @@ describe("endpoints of a node", () => {
 	test("metrics have the current values at each scrape", async () => {
 		await request(`${http.url}/metrics`);
 		fake.counts = { ...fake.counts, duplicates: 42 };
+
 		const { body, headers } = await request(`${http.url}/metrics`);
 		expect(headers["content-type"]).toContain("text/plain");
 		expect(body).toContain('gimps_node_duplicate_messages_total{node="5001",name="node 5001"} 42');
@@ -198,6 +211,7 @@ describe("endpoints of a node", () => {
 			to_go: 3,
 		} as const;
 		fake.set({ search: { ...IDLE, testing: [running, { ...running, exponent: 9_697 }] } });
+
 		const { body } = await request(`${http.url}/metrics`);
 		const label = '{place="1",node="5001",name="node 5001"}';
 		expect(body).toContain(`gimps_node_test_exponent${label} 9697`);
@@ -205,6 +219,7 @@ describe("endpoints of a node", () => {
 		expect(body).toContain(`gimps_node_test_iteration_seconds${label} 0.004`);
 		expect(body).toContain(`gimps_node_test_remaining_seconds${label} 3`);
 		expect(body).toContain('gimps_node_compute_cpu_seconds_total{node="5001",name="node 5001"} 2.5');
+
 		fake.set({ search: IDLE });
 		expect((await request(`${http.url}/metrics`)).body).not.toMatch(/^gimps_node_test_exponent/m);
 	});
@@ -222,6 +237,7 @@ describe("endpoints of a node", () => {
 		const exposed = new Set([...body.matchAll(/^# TYPE (gimps_node_\w+)/gm)].map(([, metric]) => metric));
 		const explained = new Set([...body.matchAll(/^# HELP (gimps_node_\w+) \S/gm)].map(([, metric]) => metric));
 		expect(explained).toEqual(exposed);
+
 		const named = ["docs/reference/metrics.md", "docs/grafana-dashboard.json"].flatMap((file) => [
 			...readFileSync(file, "utf8").matchAll(/gimps_node_\w+/g),
 		]);
@@ -232,15 +248,19 @@ describe("endpoints of a node", () => {
 describe("events of a node", () => {
 	test("are not sent for HEAD, even after a GET on the same connection", async () => {
 		expect((await request(`${http.url}/events`, "HEAD")).headers["content-type"]).toContain("text/event-stream");
+
 		const socket = connect(Number(new URL(http.url).port), "127.0.0.1");
 		let answers = "";
 		socket.setEncoding("utf8").on("data", (text: string) => (answers += text));
+
 		for (const method of ["GET", "HEAD"]) {
 			socket.write(`${method} /events HTTP/1.1\r\nHost: ${new URL(http.url).host}\r\n\r\n`);
 		}
 		await expect.poll(() => answers).toMatch(/event: state/);
+
 		fake.log(pingEntry(1, 5002, 5001));
 		await expect.poll(() => answers).toMatch(/event: message/);
+
 		socket.destroy();
 		expect((await request(`${http.url}/healthz`)).status).toBe(200);
 	});
@@ -249,7 +269,9 @@ describe("events of a node", () => {
 		fake.log(pingEntry(1, 5002, 5001));
 		const events = await eventsUntil(`${http.url}/events`, (_, all) => {
 			const batches = all.filter(({ event }) => event === "message").length;
-			if (batches === 1) for (const id of [2, 3, 4]) fake.log(pingEntry(id, 5002, 5001));
+			if (batches === 1) {
+				for (const id of [2, 3, 4]) fake.log(pingEntry(id, 5002, 5001));
+			}
 			return batches === 2;
 		});
 		expect(events.map(({ event }) => event)).toEqual(["state", "message", "message"]);
@@ -273,6 +295,7 @@ describe("events of a node", () => {
 		await eventsUntil(`${http.url}/events`, (_, all) => all.length === 3);
 		clearInterval(changing);
 		expect(performance.now() - start).toBeGreaterThan(1_900);
+
 		await delay(1_100);
 		const quiet = eventsUntil(`${http.url}/events`, ({ event }) => event === "message");
 		await delay(2_200);
@@ -287,17 +310,21 @@ describe("events of a node", () => {
 			socket.write(`GET /events HTTP/1.1\r\nhost: localhost\r\n\r\n`);
 			return socket;
 		};
+
 		const [reader, stopped] = [read().resume(), read()];
 		await once(stopped, "data");
 		stopped.pause();
+
 		const entry = { ...pingEntry(1, 5002, 5001), padding: "x".repeat(20_000) };
 		// The operating system buffers some megabytes as well.
 		for (let batch = 0; batch < 30; batch++) {
 			for (let index = 0; index < 50; index++) fake.log(entry);
 			await delay(110);
 		}
+
 		await once(stopped.resume(), "close");
 		expect(reader.closed).toBe(false);
+
 		fake.log(pingEntry(77, 5002, 5001));
 		const back = read();
 		let text = "";
@@ -329,6 +356,7 @@ describe("opening and closing", () => {
 			() => "ended",
 			() => "cut",
 		);
+
 		await Promise.all([http.close(), http.close()]);
 		await http.close();
 		expect(["ended", "cut"]).toContain(await ended);

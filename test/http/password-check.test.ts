@@ -31,8 +31,10 @@ test("wrong passwords are reported once a minute for each address, and at a limi
 	check.check(0, "192.0.2.1", basic("sesame"));
 	check.check(0, "192.0.2.1", "");
 	expect(reported).toEqual([]);
+
 	for (let second = 0; second < 100; second++) check.check(1_000 * second, "::ffff:192.0.2.1", basic(`${second}`));
 	expect(reported).toEqual(["192.0.2.1", "192.0.2.1"]);
+
 	for (let host = 0; host < 250; host++) check.check(100_000, `198.51.100.${host}`, basic("guess"));
 	expect(reported.length).toBeLessThan(25);
 });

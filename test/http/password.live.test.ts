@@ -100,8 +100,10 @@ test("status, dashboard and --http-peers send the password", async () => {
 	const node = await bed.node(fileOption(Buffer.from(`\uFEFF${PASSWORD} \r\n`, "utf16le")));
 	expect(await run(["status", node.url], env)).toMatchObject({ code: 0 });
 	expect(await run(["status", node.url])).toEqual({ code: 1, output: expect.stringContaining("requires a password") });
+
 	const wrong = await run(["status", node.url, ...fileOption("other")], env);
 	expect(wrong).toEqual({ code: 1, output: expect.stringContaining("rejected the password") });
+
 	const pages = [
 		await startPage(["dashboard", "--nodes", node.url]),
 		await bed.node(["--http-peers", node.url], { env }),
@@ -142,6 +144,7 @@ test("a redirect does not take the password to another server", async () => {
 		await once(server, "listening");
 		return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 	};
+
 	const received = new Set<string | undefined>();
 	const location = await serve(({ headers }, response) => {
 		received.add(headers.authorization);

@@ -20,7 +20,9 @@ async function start() {
 	onTestFinished(close);
 	const pipeline = (paths: readonly string[]): Socket => {
 		const socket = connect(port, "127.0.0.1").on("error", () => {});
-		onTestFinished(() => void socket.destroy());
+		onTestFinished(() => {
+			socket.destroy();
+		});
 		const heads = paths.map((path) => `GET /${path} HTTP/1.1\r\nHost: localhost\r\n`);
 		socket.write(`${heads.join("\r\n")}Connection: close\r\n\r\n`);
 		return socket;
@@ -33,9 +35,11 @@ test("clients that do not read get one answer each, and one that reads gets all 
 	const idle = pipeline(Array<string>(1_400).fill("large"));
 	await once(idle, "readable");
 	expect(answered).toEqual(["large"]);
+
 	const numbers = Array.from({ length: 1_400 }, (_, index) => String(index));
 	const readNumbers = async () => (await readAll(pipeline(numbers)).catch(() => "")).match(/(?<=<)\d+/g);
 	expect(await readNumbers(), "too many requests wait").toBeNull();
+
 	idle.destroy();
 	expect(await until("its requests no longer wait", readNumbers)).toEqual(numbers);
 });
@@ -43,8 +47,11 @@ test("clients that do not read get one answer each, and one that reads gets all 
 test("localhost is named only if no other program answers there", async ({ skip }) => {
 	const { url, port } = await start();
 	expect(await withLocalhost(url)).toBe(`http://localhost:${port}`);
+
 	const other = createServer((socket) => socket.destroy()).listen(port, "::1");
-	onTestFinished(() => void other.close());
+	onTestFinished(() => {
+		other.close();
+	});
 	await once(other, "listening").catch(() => skip("this machine has no IPv6"));
 	expect(await withLocalhost(url)).toBe(url);
 });

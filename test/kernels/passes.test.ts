@@ -77,12 +77,14 @@ for (const variant of [...VARIANTS, ...LANE_VARIANTS]) {
 			const { run, exponent } = testKernel(variant, shape, module);
 			const input = randomMatrix(shape, exponent, 36);
 			const expected = toWords(columnPass(input, exponent), exponent).map(Math.round);
+
 			// The first pass measures the round-off of all words, and the second uses faster code.
 			for (const kind of ["checked", "fast"]) {
 				const values = toWords(run(PASS.columns, input), exponent);
 				const words = values.map(Math.round);
 				expect(largest(values.map((value, j) => Math.abs(value - words[j]!))), kind).toBeLessThan(1e-6);
 				expect(isSameResidue(words, expected, exponent), kind).toBe(true);
+
 				// The words may differ where a chain of carries ends: in the second word of each lane.
 				const isTooLarge = (word: number, j: number): boolean => Math.abs(word) > baseOf(j, exponent, shape.length) / 2;
 				expect(

@@ -44,6 +44,7 @@ describe("the page on the squaring", () => {
 		const matrix = toMatrix(words, exponent, 2);
 		const product = toWords(rowPass(matrix), exponent);
 		const square = carry(product.map(Math.round), exponent);
+
 		const partsOf = (rows: Complex[][]): number[] => rows.flat().flatMap(({ re, im }) => [re, im]);
 		const table = {
 			"first bit": words.map((_, j) => firstBitOf(j, exponent, words.length)),
@@ -58,6 +59,7 @@ describe("the page on the squaring", () => {
 		for (const [label, values] of Object.entries(table)) {
 			expect(numbersOf(label), label).toEqual(values.map((value) => expect.closeTo(value, 3)));
 		}
+
 		const x = valueOf(words, exponent);
 		expect(valueOf(square, exponent)).toBe(x ** 2n % 8191n);
 		expect(page).toContain(`${x}^2 = ${x ** 2n / 8191n} * 8191 + ${x ** 2n % 8191n}`);
@@ -67,6 +69,7 @@ describe("the page on the squaring", () => {
 		const shape = shapesFor(768, 2).find(({ points, rows, groups }) => points === 3 && rows === 12 && groups === 4)!;
 		const lines = [...page.matchAll(/row +(\d+) +lane (\d) \|(.+)\|$/gm)];
 		expect(lines).toHaveLength(8);
+
 		for (const [, row, lane, cells = ""] of lines) {
 			const first = firstWordOf(shape, rowPositions(shape)[Number(row)]!, Number(lane));
 			const wordsPerGroup = 2 * shape.groupColumns;

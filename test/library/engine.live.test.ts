@@ -14,7 +14,9 @@ import { anyValue, CLEAR_MESSAGE, mostly, someOf } from "./arbitrary-values.ts";
 const dataDir = temporaryFolder();
 const log: string[] = [];
 const engine = await createEngine({ workers: 2, nice: 0, dataDir, onLog: (line) => log.push(line) });
-beforeEach(() => void log.splice(0));
+beforeEach(() => {
+	log.splice(0);
+});
 afterAll(() => engine.close());
 
 const primes = fc.nat(1_300).filter(isPrime);
@@ -43,14 +45,17 @@ it("test() with any arguments agrees with BigInt or is refused", async () => {
 	const proof = fc.record({ power: mostly(fc.nat(13)), file: fc.constant(proofIn("any.proof").file) });
 	const kind = fc.constantFrom("LL", "PRP", "ll", "prp");
 	const options = fc.oneof(someOf({ kind, factorFirst: fc.boolean(), ...workOptions }), someOf({ kind, proof }));
+
 	let answers = 0;
 	const property = fc.asyncProperty(exponents, options, async (given, request) => {
 		const result = await engine.test(given, request).catch(expectRefusal);
 		if (result === undefined) return;
+
 		answers++;
 		const exponent = Number(given);
 		const prime = exponent === 2 || (isPrime(exponent) && lucasLehmerResidue(exponent, exponent - 2) === 0n);
 		expect(result).toMatchObject({ exponent, prime });
+
 		if ("factor" in result) expectProperFactor(exponent, result.factor);
 		else expect("proof" in result).toBe(Boolean(request?.["proof"]));
 	});
@@ -66,6 +71,7 @@ it("factor() with any arguments gives a proper factor, none, or is refused", asy
 		someOf({ method: fc.constantFrom("P-1", "p-1"), b1: bound, b2: bound }),
 		fc.record({ b1: fc.constant("auto"), factoredBits: mostly(fc.nat(200)), testsSaved: mostly(fc.nat(100)) }),
 	);
+
 	let factors = 0;
 	const property = fc.asyncProperty(exponents, search, async (given, request) => {
 		const result = await engine.factor(given, request).catch(expectRefusal);
@@ -124,6 +130,7 @@ it.each<[RegExp, () => Promise<unknown>]>([
 it("simultaneous requests for one exponent each get their proof, and can be aborted while they wait", async () => {
 	const files = ["one.proof", "two.proof"].map((name) => relative(".", join(dataDir, name)));
 	const proving = files.map((file) => engine.test(9_689, { proof: { power: 3, file } }));
+
 	const abort = new AbortController();
 	const waiting = engine.test(9_689, { signal: abort.signal });
 	abort.abort(new Error("not wanted"));

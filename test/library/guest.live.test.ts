@@ -28,7 +28,9 @@ function project(code: string): string {
 function run(code: string, ...flags: string[]) {
 	const cwd = project(IMPORTS + code);
 	const host = spawn(process.execPath, [...flags, "main.mjs"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
-	onTestFinished(() => void host.kill());
+	onTestFinished(() => {
+		host.kill();
+	});
 	const lines = createInterface({ input: host.stdout })[Symbol.asyncIterator]();
 	return { exited: once(host, "exit"), nextLine: async (): Promise<string | undefined> => (await lines.next()).value };
 }
@@ -84,7 +86,9 @@ it.each([
 		${code}`);
 	const pid = Number(await nextLine());
 	expect(pid).toBeGreaterThan(0);
-	onTestFinished(() => void (isAlive(pid) && process.kill(pid, "SIGKILL")));
+	onTestFinished(() => {
+		if (isAlive(pid)) process.kill(pid, "SIGKILL");
+	});
 	await expect.poll(() => isAlive(pid)).toBe(false);
 });
 

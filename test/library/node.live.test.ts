@@ -24,7 +24,9 @@ function ping({ addresses }: StartedNode, id: number): Socket {
 	const message = { msg_type: "PING", msg_id: 1, msg_forwarder: id, msg_originator: id, ttl: 0, data: null };
 	const socket = connect(addresses.port, addresses.host).on("error", () => {});
 	socket.resume().write(`${JSON.stringify(message)}\n`);
-	onTestFinished(() => void socket.destroy());
+	onTestFinished(() => {
+		socket.destroy();
+	});
 	return socket;
 }
 
@@ -33,10 +35,11 @@ it("any value of any option is refused by name, or is a text, a number or of the
 		try {
 			readProperties(NODE_OPTIONS, { [toCamelCase(name)]: value });
 		} catch (error) {
-			return void expect(error).toMatchObject({
+			expect(error).toMatchObject({
 				name: "UsageError",
 				message: expect.stringContaining(toCamelCase(name)),
 			});
+			return;
 		}
 		if (value === null) expect(option).not.toHaveProperty("fallback");
 		else if (typeof value === "boolean") expect(option).toHaveProperty("isFlag");
@@ -84,19 +87,30 @@ it("a node on any free port is reached at its addresses, and the events of its s
 	const { port, http, peer } = first.addresses;
 	expect(await first.once("listening")).toMatchObject({ port, http });
 	expect(await (await fetch(new URL("/state", http!))).json()).toMatchObject({ id: port, port });
+
 	await using second = await start({ peers: [peer] });
 	expect(await second.once("link-opened")).toMatchObject({ peer: port });
 });
 
 it("listeners get the events that the log withholds", async () => {
 	const lines: string[] = [];
-	await using node = await start({ logger: pino({}, { write: (line) => void lines.push(line) }) });
+	await using node = await start({
+		logger: pino(
+			{},
+			{
+				write: (line) => {
+					lines.push(line);
+				},
+			},
+		),
+	});
 	for (let peer = 1; peer <= 420; peer++) {
 		const socket = ping(node, peer);
 		expect(await node.once("peer-joined")).toEqual({ peer, peers: peer });
 		// A node has room for fewer links than peers.
 		socket.end();
 	}
+
 	const logged = lines.map((line) => JSON.parse(line)).filter(({ msg }) => msg === "peer joined");
 	expect(logged).toHaveLength(400);
 	expect(logged[0]).toMatchObject({ node: node.addresses.port, peer: 1 });
@@ -106,10 +120,12 @@ it("once() settles when the node stops, and one that nobody awaits does no harm"
 	const node = await start();
 	expect(() => node.on("peer joined" as never, () => {})).toThrow('did you mean "peer-joined"?');
 	await expect(node.once("nothing" as never)).rejects.toThrow(UsageError);
+
 	// Vitest fails on an unhandled rejection.
 	void node.once("prime-found");
 	void node.once("prime-found").then(String).then(String);
 	void node.once("prime-found").finally(() => {});
+
 	const [stopped, found] = [node.once("stopped"), node.once("prime-found")];
 	await node.stop();
 	expect(await stopped).toEqual({});
@@ -127,6 +143,7 @@ it("calls a respond function, and survives its errors", async () => {
 	});
 	ping(node, 1);
 	expect(await node.once("respond-failed")).toMatchObject({ reason: "not you" });
+
 	ping(node, 2);
 	const sent: object[] = [];
 	node.on("message-sent", (fields) => sent.push(fields));

@@ -20,8 +20,10 @@ it("a core is refused clearly, or answers a PING with a valid PONG", async () =>
 			core = createCore(given);
 			core.handle(0, { type: "start" });
 		} catch (error) {
-			return void expect((error as Error).message).toMatch(CLEAR_MESSAGE);
+			expect((error as Error).message).toMatch(CLEAR_MESSAGE);
+			return;
 		}
+
 		const outputs = core.handle(1, { type: "message", message: { ...PING, msg_forwarder: 99, msg_originator: 99 } });
 		const line = JSON.stringify(outputs.find((output) => output.type === "send")?.message);
 		expect(parseLine(line)).toMatchObject({ message: { msg_type: "PONG" } });
@@ -55,6 +57,7 @@ it("a refused input changes nothing, and an accepted one leaves a valid state", 
 			}
 			expect(outputs).toEqual(control.handle(now, given));
 		}
+
 		const { peers, largest } = core.status();
 		expect([...peers, largest.exponent, Math.floor(core.timerAt())].every(Number.isInteger)).toBe(true);
 		expect(core.status()).toEqual(control.status());
@@ -74,5 +77,9 @@ it.each([
 });
 
 it("parseLine() calls any other value a fault", async () => {
-	await fc.assert(fc.property(anyValue, (value) => void expect(parseLine(value as string).kind).toBe("fault")));
+	await fc.assert(
+		fc.property(anyValue, (value) => {
+			expect(parseLine(value as string).kind).toBe("fault");
+		}),
+	);
 });

@@ -10,6 +10,7 @@ it.each([0, 20, 500, 1_500])("a broadcast on a ring with delays up to %i ms is c
 	const { reached, messages, duplicates } = network.broadcast(0);
 	expect(reached).toBe(60);
 	expect(messages - duplicates).toBe(59);
+
 	const neighbours = network.neighbours(0).length;
 	expect(network.broadcast(0, { ttl: 0 })).toMatchObject({
 		reached: neighbours + 1,
@@ -46,6 +47,7 @@ it("a mistake of respond is reported, and the network works afterwards", () => {
 	const network = createNetwork({ nodes: 2, respond });
 	isBroken = true;
 	expect(() => network.broadcast(0)).toThrow(/^respond failed at node 1: .*no such action/);
+
 	isBroken = false;
 	expect(network.broadcast(0).reached).toBe(2);
 });
@@ -64,6 +66,7 @@ it("any call is refused clearly or carried out, and the next broadcast reaches a
 	const property = fc.property(options, node, node, someOf({ ttl: fc.nat(70) }), (given, a, b, limits) => {
 		const network = unlessRefused(() => createNetwork(given));
 		if (network === undefined) return;
+
 		unlessRefused(() => network.neighbours(a));
 		unlessRefused(() => network.cut(a, b));
 		unlessRefused(() => network.advance(b));

@@ -65,12 +65,14 @@ it("accepts the calls of earlier releases, and reports each mistake", () => {
 	mkdirSync(join(folder, "node_modules"));
 	symlinkSync(ROOT, join(folder, "node_modules/gimps-node"), "junction");
 	writeFileSync(join(folder, "main.mts"), RIGHT + WRONG.map((line) => `// @ts-expect-error\n${line};\n`).join(""));
+
 	const strictness = [
 		"--strict",
 		"--noUncheckedIndexedAccess",
 		"--noPropertyAccessFromIndexSignature",
 		"--exactOptionalPropertyTypes",
 	];
+
 	const platform = [
 		"--module",
 		"nodenext",

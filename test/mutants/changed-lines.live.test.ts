@@ -13,13 +13,16 @@ it("selects committed, uncommitted and untracked lines, and no others", () => {
 	const write = (file: string, lines: string) => writeFileSync(join(cwd, file), lines.replaceAll(/./g, "$&\n"));
 	mkdirSync(join(cwd, "src"));
 	git("init", "-q");
+
 	for (const lines of ["abcdefg", "aXcdefg"]) {
 		write("src/old.ts", lines);
 		git("add", ".");
 		git("commit", "-m", lines);
 	}
+
 	write("src/old.ts", "aXceYZg");
 	write("src/new.ts", "a");
+
 	const isChanged = changesSince("HEAD~1", cwd);
 	expect([1, 2, 3, 4, 5, 6, 7].filter((line) => isChanged("src/old.ts", line, line))).toEqual([2, 5, 6]);
 	expect([isChanged("src/old.ts", 1, 3), isChanged("src/new.ts", 1, 1)]).toEqual([true, true]);

@@ -16,6 +16,7 @@ export function changesSince(commit: string, repository: string): IsChanged {
 		const [, start, count = "1"] = /^@@ \S+ \+(\d+)(?:,(\d+))?/.exec(line) ?? [];
 		if (start !== undefined) hunks.push({ file: current, start: Number(start), count: Number(count) });
 	}
+
 	return (file, first, last) =>
 		hunks.some((hunk) => hunk.file === file && hunk.start <= last && first < hunk.start + hunk.count);
 }

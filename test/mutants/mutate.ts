@@ -33,10 +33,12 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 	const mutants: Mutant[] = [];
 	const lines = source.split("\n");
 	const textOf = ({ start, end }: Span): string => source.slice(start, end).replaceAll(/\s+/g, " ");
+
 	// The functions and classes around the current node. Code outside of them runs only once.
 	const scopes: { readonly returnType?: Span | null }[] = [];
 	const add = ({ start, end }: Span, change: Change, more: Partial<Mutant> = {}): void => {
 		if (scopes.length === 0 && more.key === undefined) return;
+
 		const line = source.slice(0, start).split("\n").length;
 		const lastLine = line + source.slice(start, end).split("\n").length - 1;
 		const original = textOf({ start, end }).slice(0, 120);
@@ -44,20 +46,39 @@ export function mutantsOf(file: string, source: string, constants: ReadonlySet<s
 		const id = `${name} ${mutants.filter((other) => other.id.startsWith(name)).length}`;
 		mutants.push({ file, line, lastLine, id, start, end, original, change, ...more });
 	};
+
 	const conditions = new Set<Span>();
 	const addCondition = (node: Span, changes: Change[] = ["always true", "always false"]): void => {
-		if (!conditions.has(node)) for (const change of changes) add(node, change);
+		if (!conditions.has(node)) {
+			for (const change of changes) add(node, change);
+		}
 		conditions.add(node);
 	};
+
 	const addIfConstant = (node: Span): void => {
 		if (constants.has(textOf(node).replace(/^limits\./, "")) || /^([2-9]|\d[\d_.]+)$/.test(textOf(node))) {
 			add(node, "doubled");
 		}
 	};
+
 	const scopeTypes = ["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression", "ClassBody"];
 	new Visitor({
-		...Object.fromEntries(scopeTypes.map((type) => [type, (node: object) => void scopes.push(node)])),
-		...Object.fromEntries(scopeTypes.map((type) => [`${type}:exit`, () => void scopes.pop()])),
+		...Object.fromEntries(
+			scopeTypes.map((type) => [
+				type,
+				(node: object) => {
+					scopes.push(node);
+				},
+			]),
+		),
+		...Object.fromEntries(
+			scopeTypes.map((type) => [
+				`${type}:exit`,
+				() => {
+					scopes.pop();
+				},
+			]),
+		),
 		IfStatement: ({ test }) => addCondition(test),
 		ConditionalExpression: ({ test }) => addCondition(test),
 		LogicalExpression: ({ left, operator, right }) => {
@@ -106,14 +127,17 @@ export function withSwitches(source: string, mutants: readonly (Mutant & { reado
 	const before = new Map<number, string>();
 	const after = new Map<number, string>();
 	const characters = source.split("");
+
 	const wrap = ({ start, end }: Span, opening: string, closing: string): void => {
 		before.set(start, (before.get(start) ?? "") + opening);
 		after.set(end - 1, closing + (after.get(end - 1) ?? ""));
 	};
+
 	const countSteps = ({ body }: { readonly body: Span }): void => wrap(body, "{ globalThis.step(); ", " }");
 	new Visitor({ WhileStatement: countSteps, ForStatement: countSteps, ForOfStatement: countSteps }).visit(
 		parseSync("file.ts", source).program,
 	);
+
 	for (const mutant of mutants) {
 		const { number, change, operatorAt, key } = mutant;
 		if (key !== undefined) {
@@ -125,6 +149,7 @@ export function withSwitches(source: string, mutants: readonly (Mutant & { reado
 		if (change === "left out") wrap(mutant, `(globalThis.mutant(${number}, false) ? undefined : (`, "))");
 		else wrap(mutant, `globalThis.mutant(${number}, `, ")");
 	}
+
 	return characters
 		.map((character, index) => (before.get(index) ?? "") + character + (after.get(index) ?? ""))
 		.join("");

@@ -33,19 +33,23 @@ function createRun() {
 	const step = (): void => {
 		if (++run.steps > run.maxSteps) throw new Error("an endless loop");
 	};
+
 	const mutant = (number: number, left: number, right: number): unknown => {
 		const change = changes[number]!;
 		step();
 		if (run.active === number) return change[1](left, right);
+
 		const value = change[0](left, right);
 		if (run.active < 0 && run.differs[number] === 0 && change[1](left, right) !== value) run.differs[number] = 1;
 		return value;
 	};
+
 	// A mutant that doubles a table at every insertion would fill the memory within a few steps.
 	const construct = (target: typeof Uint32Array, given: [number]): object => {
 		if (run.active >= 0 && typeof given[0] === "number" && given[0] > 2 ** 26) throw new Error("a huge array");
 		return new target(...given);
 	};
+
 	Object.assign(globalThis, { mutant, step, Uint32Array: new Proxy(Uint32Array, { construct }) });
 	return run;
 }
@@ -70,22 +74,27 @@ export default class MutantRunner extends TestRunner {
 				Object.assign(test.result!, { state: "run", errors: undefined });
 			}
 		};
+
 		const startedAt = processorMs();
 		Object.assign(run, { steps: 0, maxSteps: Infinity }).differs.fill(0);
 		await body();
 		if (test.result!.state === "fail") return;
+
 		const isCheap = processorMs() - startedAt < run.maxTestMs;
 		run.maxSteps = 20 * run.steps + 100_000;
+
 		const failing: string[] = [];
 		for (const [number, { id }] of run.mutants.entries()) {
 			if (run.differs[number] === 0 || id in run.noticedBy) continue;
 			run.reached.add(number);
 			if (isCheap && !(await passesWith(number))) failing.push(id);
 		}
+
 		const isRepeatable = failing.length === 0 || (await passesWith(-1));
 		run.maxSteps = Infinity;
 		if (!isRepeatable) throw new Error("this test cannot run twice, so it says nothing about the mutants");
 		for (const id of failing) run.noticedBy[id] = `${test.file.name}: ${test.name}`;
+
 		// A run may be interrupted.
 		if (processorMs() - startedAt > 3_000) writeReport();
 	}

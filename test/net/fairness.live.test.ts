@@ -86,8 +86,10 @@ describe("a transport", () => {
 		light.stream.push(LINE);
 		while (light.lines === 0) await nextTurn();
 		advance(2 * LIGHT_WINDOW_MS);
+
 		const flooders = connectFlooders(100);
 		while (flooders.some(({ lines }) => lines === 0)) await nextTurn();
+
 		for (let message = 1; message <= 20; message++) {
 			const before = timeOf(flooders);
 			light.stream.push(LINE);
@@ -102,6 +104,7 @@ describe("a transport", () => {
 		const trickler = connect();
 		advance(2 * LIGHT_WINDOW_MS);
 		connectFlooders(100);
+
 		let readAtOnce = 0;
 		for (let byte = 0; byte < LIGHT_WINDOW_MS; byte++) {
 			trickler.stream.push("x");
@@ -126,9 +129,11 @@ describe("a transport", () => {
 			while (timeOf(flooders) - before < readMs) await nextTurn();
 			return (timeOf(flooders) - before) / (nowMs - startMs);
 		};
+
 		const sustainedAtMs = nowMs + 5_000;
 		const isSustained = (): boolean => nowMs >= sustainedAtMs;
 		expect(await shareOver(READ_BURST_MS / 2)).toBeCloseTo(1 / (1 + PAUSE_FACTOR), 1);
+
 		while (!isSustained()) await nextTurn();
 		expect(await shareOver(READ_BURST_MS / 10)).toBeCloseTo(1 / (1 + FLOOD_PAUSE_FACTOR), 1);
 	});
@@ -137,6 +142,7 @@ describe("a transport", () => {
 		const flooders = connectFlooders(8);
 		vi.spyOn(process, "cpuUsage").mockImplementation(() => ({ user: 3_000 * timeOf(flooders), system: 0 }));
 		while (timeOf(flooders) < 2 * READ_BURST_MS) await nextTurn();
+
 		const [startMs, before] = [nowMs, timeOf(flooders)];
 		while (timeOf(flooders) < 2.2 * READ_BURST_MS) await nextTurn();
 		expect((nowMs - startMs) / (timeOf(flooders) - before)).toBeCloseTo(1 + 3 * FLOOD_PAUSE_FACTOR, -1);

@@ -22,6 +22,7 @@ async function flood(socket: Socket, bytes: Buffer, times: number): Promise<numb
 			socket.removeAllListeners("drain");
 		}
 	}
+
 	const bytesWritten = socket.bytesWritten;
 	socket.end();
 	await ended(socket);
@@ -41,12 +42,14 @@ describe("a hostile peer", () => {
 	it("cannot send long lines until trusted", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.trust(link);
+
 		const [trusted, untrusted] = [await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
 		trusted.write(
 			`hello\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes)}\n${"x".repeat(DEFAULT_LIMITS.lineLimitBytes + 1)}`,
 		);
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.lines.map(({ line }) => line.length)).toEqual([5, DEFAULT_LIMITS.lineLimitBytes]);
+
 		untrusted.write(`${"x".repeat(DEFAULT_LIMITS.untrustedLineLimitBytes + 1)}\n`);
 		await endpoint.until(() => endpoint.closed.length === 2);
 		expect(endpoint.lines.length).toBe(2);
@@ -56,6 +59,7 @@ describe("a hostile peer", () => {
 		const endpoint = await endpoints.listening();
 		const socket = await plainSocket(endpoint.port);
 		socket.setNoDelay(true);
+
 		for (const byte of Buffer.from('{"slow":"loris"}\n')) {
 			const received = endpoint.transport.stats().bytesReceived;
 			socket.write(Uint8Array.of(byte));
@@ -63,6 +67,7 @@ describe("a hostile peer", () => {
 				await new Promise((resolve) => setImmediate(resolve));
 			}
 		}
+
 		expect(endpoint.lines.map(({ line }) => line)).toEqual(['{"slow":"loris"}']);
 		socket.destroy();
 	});
@@ -74,6 +79,7 @@ describe("a hostile peer", () => {
 		noise[0] = 0;
 		await flood(await plainSocket(endpoint.port), noise, 4);
 		await flood(await plainSocket(endpoint.port), Buffer.from("\0\n".repeat(1_000)), 1);
+
 		await endpoint.until(() => endpoint.closed.length === 2);
 		expect(endpoint.faults.filter(({ code }) => code === "invalid-utf8").length).toBeGreaterThan(100);
 		expect(endpoint.lines.filter(({ link }) => link === 2).map(({ line }) => line)).toEqual(Array(1_000).fill("\0"));
@@ -85,6 +91,7 @@ describe("a hostile peer", () => {
 		const nonReader = await plainSocket(endpoint.port);
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 2);
+
 		let maxQueuedBytes = 0;
 		let sent = 0;
 		while (endpoint.closed.length === 0) {
@@ -92,6 +99,7 @@ describe("a hostile peer", () => {
 			maxQueuedBytes = Math.max(maxQueuedBytes, endpoint.transport.stats().queuedBytes);
 			await peer.until(() => peer.received.length === sent);
 		}
+
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "does not drain" }]);
 		expect(maxQueuedBytes).toBeLessThanOrEqual(cap + 2 * 10_100);
 		nonReader.destroy();
@@ -115,6 +123,7 @@ describe("a hostile peer", () => {
 			await plainSocket(endpoint.port),
 		];
 		await endpoint.until(() => endpoint.opened.length === 3);
+
 		for (const [link, megabytes] of [
 			[1, 8],
 			[2, 12],
@@ -123,6 +132,7 @@ describe("a hostile peer", () => {
 			endpoint.transport.send([link], { filling: "x".repeat(megabytes * 1_000_000) });
 		}
 		expect(endpoint.transport.stats().queuedBytes).toBeGreaterThan(21_000_000);
+
 		endpoint.transport.send([1], { filling: "x".repeat(7_000_000) });
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "does not drain" }]);
@@ -156,17 +166,21 @@ describe("a hostile peer", () => {
 			if (line === "1") floodLines++;
 			else endpoint.transport.send([link], { answer: floodLines });
 		};
+
 		const flooder = await plainSocket(endpoint.port);
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 2);
+
 		const lines = 2_000_000;
 		const flooding = flood(flooder, Buffer.from("1\n".repeat(lines / 100)), 100);
 		await endpoint.until(() => floodLines > 0);
+
 		for (let turn = 1; turn <= 5; turn++) {
 			peer.send({ turn });
 			await peer.until(() => peer.received.length === turn);
 		}
 		expect(floodLines).toBeLessThan(lines);
+
 		await flooding;
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(floodLines).toBe(lines);
@@ -183,6 +197,7 @@ describe("connections", () => {
 		expect(endpoint.opened.length).toBe(5);
 		expect(endpoint.transport.stats().links).toBe(3);
 		expect(endpoint.closed.map(({ reason }) => reason)).toEqual(["gives way to a newcomer", "gives way to a newcomer"]);
+
 		for (let count = 0; count < 3; count++) endpoint.transport.dial(other.address);
 		await endpoint.until(() => endpoint.opened.length === 6 && endpoint.dialsFailed.length === 2);
 		expect(endpoint.dialsFailed).toMatchObject([{ reason: "too many links" }, { reason: "too many links" }]);
@@ -192,14 +207,17 @@ describe("connections", () => {
 	it("are closed if silent while others wait", async () => {
 		const endpoint = await endpoints.listening({ loopbackExempt: false, silentLinkLimit: 2, inboundPerSecond: 1_000 });
 		endpoint.onLine = (link) => endpoint.transport.trust(link);
+
 		const active = await plainSocket(endpoint.port);
 		active.write("hello\n");
 		await endpoint.until(() => endpoint.lines.length === 1);
+
 		const silent = [
 			await plainSocket(endpoint.port),
 			await plainSocket(endpoint.port),
 			await plainSocket(endpoint.port),
 		];
+
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.closed).toEqual([{ link: 2, reason: "silent while others wait" }]);
 		for (const socket of [active, ...silent]) socket.destroy();
@@ -222,6 +240,7 @@ describe("connections", () => {
 		const first = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.refused.length === 1);
 		endpoint.transport.ban("127.0.0.1", Infinity);
+
 		const second = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.refused.length === 2);
 		expect(endpoint.refused.map(({ reason }) => reason)).toEqual(["too many connections a second", "banned"]);

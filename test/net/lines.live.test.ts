@@ -23,6 +23,7 @@ async function split(endpoint: Endpoint, chunks: readonly Uint8Array[]): Promise
 	const events: Event[] = [];
 	endpoint.onLine = (_link, line) => events.push(line);
 	endpoint.onFault = (_link, fault) => events.push({ fault });
+
 	const { length } = endpoint.closed;
 	const stream = endpoint.connected();
 	// An empty line comes first, because the first bytes of a connection may be those of a handshake.
@@ -32,6 +33,7 @@ async function split(endpoint: Endpoint, chunks: readonly Uint8Array[]): Promise
 		// A stream may use the memory of a chunk again once it was read.
 		chunk.fill("x");
 	}
+
 	stream.push(null);
 	await endpoint.until(() => endpoint.closed.length > length);
 	return events;
@@ -45,6 +47,7 @@ function referenceSplit(bytes: Buffer, limitBytes: number): Event[] {
 		const end = rest.indexOf("\n");
 		if ((end < 0 ? rest.length : end) > limitBytes) return [...events, { fault: "line-too-long" }];
 		if (end < 0) return events;
+
 		const line = rest.subarray(0, rest[end - 1] === 13 ? end - 1 : end);
 		const text = line.toString();
 		if (!Buffer.from(text).equals(line)) events.push({ fault: "invalid-utf8" });

@@ -73,12 +73,14 @@ test("encrypts traffic between members", async () => {
 	two.transport.dial(await proxy.listen());
 	await two.until(() => two.opened.length === 1);
 	await one.until(() => one.opened.length === 1);
+
 	two.transport.send([two.opened[0]!.link], JSON.parse(SECRET));
 	await one.until(() => one.lines.length === 1);
 	one.transport.send([one.opened[0]!.link], JSON.parse(SECRET));
 	await two.until(() => two.lines.length === 1);
 	expect(one.lines[0]?.line).toEqual(SECRET);
 	expect(two.lines[0]?.line).toEqual(SECRET);
+
 	const seen = Buffer.concat(proxy.seen);
 	expect(seen.length).toBeGreaterThan(2 * SECRET.length);
 	expect(seen.includes("forty-four")).toBe(false);
@@ -90,6 +92,7 @@ test("closes a tampered link", async () => {
 	const proxy = new TcpProxy(one.port);
 	two.transport.dial(await proxy.listen());
 	await one.until(() => one.opened.length === 1);
+
 	await two.until(() => two.opened.length === 1);
 	proxy.isCorrupting = true;
 	two.transport.send([two.opened[0]!.link], JSON.parse(SECRET));
@@ -113,6 +116,7 @@ test("reports a key mismatch with an older Node", async () => {
 	const illegalParameter = Buffer.from([21, 3, 3, 0, 2, 2, 47]);
 	const old = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(illegalParameter)));
 	await new Promise<void>((resolve) => old.listen(0, "127.0.0.1", resolve));
+
 	endpoint.transport.dial(`127.0.0.1:${(old.address() as AddressInfo).port}`);
 	await endpoint.until(() => endpoint.dialsFailed.length === 1);
 	old.close();
@@ -126,12 +130,14 @@ test("reports a missing key at both ends", async () => {
 	await open.until(() => open.closed.length === 1);
 	expect(closed.dialsFailed[0]?.reason).toBe("no network key there");
 	expect(open.refused).toEqual([{ host: "127.0.0.1", reason: "the peer has a network key, this node has none" }]);
+
 	open.transport.dial(closed.address);
 	await open.until(() => open.opened.length === 2);
 	open.transport.send([open.opened[1]!.link], JSON.parse(SECRET));
 	await open.until(() => open.closed.length === 2);
 	await closed.until(() => closed.refused.length === 1);
 	expect(closed.refused[0]?.reason).toBe("no network key there");
+
 	await open.until(() => open.refused.length === 2);
 	expect(open.refused[1]).toEqual({ host: "127.0.0.1", reason: "the peer has a network key, this node has none" });
 	expect([...open.lines, ...closed.lines, ...closed.opened]).toEqual([]);
@@ -141,6 +147,7 @@ test("distinguishes a disconnect from a wrong key", async () => {
 	const one = await endpoints.listening({}, KEY);
 	for (const socket of [await plainSocket(one.port), await plainSocket(one.port)]) socket.resetAndDestroy();
 	(await plainSocket(one.port)).destroy();
+
 	const stopping = createServer((socket) => socket.destroy());
 	await new Promise<void>((resolve) => stopping.listen(0, "127.0.0.1", resolve));
 	one.transport.dial(`127.0.0.1:${(stopping.address() as AddressInfo).port}`);
@@ -165,6 +172,7 @@ test("closes a stalled handshake", async () => {
 	const two = await endpoints.listening({}, KEY);
 	two.transport.dial(one.address);
 	await two.until(() => two.opened.length === 1);
+
 	await one.until(() => one.opened.length === 1);
 	vi.advanceTimersByTime(200);
 	await Promise.all(silent.map(ended));

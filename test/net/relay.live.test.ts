@@ -53,11 +53,14 @@ async function openRelay(): Promise<{ relay: Relay; node: HyperDHT; key: Buffer 
 	const node = new Dht!({ host, bootstrap });
 	nodes.push(bootstrapper, other, node);
 	await other.fullyBootstrapped();
+
 	const relay = new Relay(Dht!, () => {}, LIMITS);
 	await relay.announce(other);
+
 	for await (const { peers } of node.lookup(RELAY_TOPIC)) {
 		for (const { publicKey } of peers) return { relay, node, key: publicKey };
 	}
+
 	throw new Error("no relay was found");
 }
 
@@ -76,6 +79,7 @@ async function pair(node: HyperDHT, clients: readonly [SecretStream, SecretStrea
 		const [id] = await once(Client.from(client, { id: client.publicKey }).pair(end === 0, token, stream), "data");
 		const { socket, remotePort, remoteHost } = client.rawStream;
 		stream.connect(socket, id, remotePort, remoteHost);
+
 		// The relay learns its own address only then.
 		stream.write(Buffer.from("here"));
 		return stream;
@@ -95,16 +99,19 @@ test("disconnects the busiest pair when overloaded", skipIf(Dht === null, "hyper
 	const busy = await pair(node, [clients[2], clients[3]]);
 	let received = "";
 	quiet[1].on("data", (chunk: Buffer) => (received += String(chunk)));
+
 	const send = async (text: string): Promise<void> => {
 		quiet[0].write(Buffer.from(text));
 		await until(`"${text}" arrives`, () => received.includes(text));
 	};
+
 	await send("before");
 	await until("the busiest client is disconnected", () => {
 		busy[0].write(Buffer.alloc(50_000));
 		return clients[2].destroyed;
 	});
 	await send("after");
+
 	const late = await connectClient(node, key);
 	await until("the new client is refused", () => late.destroyed);
 	expect(relay.stats.pairs).toBe(2);
@@ -118,6 +125,7 @@ test("limits clients and their requests", skipIf(Dht === null, "hyperdht is not 
 		"only the allowed number of clients is left",
 		() => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource,
 	);
+
 	const busy = crowd.find(({ destroyed }) => !destroyed)!;
 	busy.write(Buffer.alloc(300));
 	await until("the client is disconnected", () => busy.destroyed);

@@ -30,12 +30,14 @@ test("rejects new peers during shutdown", async ({ skip }) => {
 		onDhtReachable: noop,
 		onNobodyFound: noop,
 	};
+
 	const events = { connected: noop, refused: noop, dialFailed: noop };
 	const swarm = new Swarm(
 		{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
 		{ ...events, limits: DEFAULT_LIMITS, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
 	);
 	swarm.join();
+
 	const caller = new Dht!({ host, bootstrap });
 	const key = await until("the swarm is announced in the DHT", async () => {
 		for await (const { peers } of caller.lookup(topicOf("test", networkKey))) {
@@ -49,8 +51,10 @@ test("rejects new peers during shutdown", async ({ skip }) => {
 			stream.on("data", () => resolve("greeted")).on("close", () => resolve("disconnected"));
 		});
 	expect(await call()).toBe("greeted");
+
 	swarm.stop();
 	expect(await call()).toBe("disconnected");
+
 	await swarm.close();
 	await caller.destroy({ force: true });
 	await closeDht();
@@ -90,7 +94,10 @@ test("redials through a relay until the relay fails", async () => {
 			dials.push(relayThrough === undefined ? "direct" : "relayed");
 			const stream = new FakeStream();
 			setImmediate(() => {
-				if (relayThrough !== undefined && doRelaysWork) return void stream.emit("open");
+				if (relayThrough !== undefined && doRelaysWork) {
+					stream.emit("open");
+					return;
+				}
 				const code = relayThrough === undefined ? "HOLEPUNCH_ABORTED" : "ETIMEDOUT";
 				stream.emit("error", Object.assign(new Error(code), { code }));
 				stream.destroy();

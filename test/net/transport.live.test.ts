@@ -23,6 +23,7 @@ describe("a transport", () => {
 	it("exchanges lines with a plain ndjson peer", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.send([link], PONG);
+
 		const peer = await PlainPeer.connected(endpoint.port);
 		peer.send(PING);
 		await peer.until(() => peer.received.length === 1);
@@ -37,9 +38,11 @@ describe("a transport", () => {
 				loopback: true,
 			},
 		]);
+
 		const { bytesReceived, bytesSent } = endpoint.transport.stats();
 		expect(bytesReceived).toBe(peer.socket.bytesWritten);
 		expect(bytesSent).toEqual(JSON.stringify(PONG).length + 1);
+
 		peer.socket.end();
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "closed by the peer" }]);
@@ -49,6 +52,7 @@ describe("a transport", () => {
 		const [dialler, other] = [await endpoints.listening(), await endpoints.listening()];
 		dialler.onOpened = ({ link }) => dialler.transport.send([link], PING);
 		other.onLine = (link) => other.transport.send([link], PONG);
+
 		dialler.transport.dial(other.address);
 		await dialler.until(() => dialler.lines.length === 1);
 		expect(dialler.opened).toEqual([
@@ -62,6 +66,7 @@ describe("a transport", () => {
 		const endpoint = await endpoints.listening();
 		const peers = [await PlainPeer.connected(endpoint.port), await PlainPeer.connected(endpoint.port)];
 		await endpoint.until(() => endpoint.opened.length === 2);
+
 		endpoint.transport.send([1, 2, 3, 99], { text: "素数 🜂" });
 		endpoint.transport.send([], PING);
 		endpoint.transport.trust(99);
@@ -74,13 +79,16 @@ describe("a transport", () => {
 		const endpoint = await endpoints.listening();
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
+
 		const drained = async (): Promise<number> => {
 			await new Promise<void>((resolve) => endpoint.transport.drained(1, resolve));
 			return endpoint.transport.stats().queuedBytes;
 		};
+
 		endpoint.transport.send([1], { text: "x".repeat(200_000) });
 		expect(await drained()).toBe(0);
 		expect(await drained()).toBe(0);
+
 		await peer.until(() => peer.received.length === 1);
 		endpoint.transport.drained(1, () => {
 			endpoint.transport.send([1], { last: "words" });
@@ -104,11 +112,14 @@ describe("a transport", () => {
 		const closed = Promise.withResolvers<void>();
 		const events = {
 			...noopEvents(),
-			unfinished: (_: LinkInfo, rest: string) => void reported.push(rest),
+			unfinished: (_: LinkInfo, rest: string) => {
+				reported.push(rest);
+			},
 			closed: () => closed.resolve(),
 		};
 		const transport = new Transport({ host: "127.0.0.1", port: 0 }, events);
 		const socket = await plainSocket((await transport.listen()).port);
+
 		const message = JSON.stringify({ ...PING, filling: "x".repeat(200) });
 		socket.end(Buffer.concat([Buffer.from([0, 0, 0, 250]), Buffer.from(message)]));
 		await closed.promise;
@@ -132,6 +143,7 @@ describe("a transport", () => {
 	it("answers on a half-closed connection", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.send([link], PONG);
+
 		const peer = await PlainPeer.connected(endpoint.port);
 		peer.socket.end(`${JSON.stringify(PING)}\n`);
 		await peer.until(() => peer.received.length === 1);
@@ -146,10 +158,12 @@ describe("a transport", () => {
 			endpoint.transport.hangUp(link, "twice");
 			endpoint.transport.send([link], { late: true });
 		};
+
 		const peer = await PlainPeer.connected(endpoint.port);
 		peer.socket.write("1\n2\n3\n");
 		await ended(peer.socket);
 		expect(peer.received).toEqual(Array.from({ length: 100 }, (_, id) => ({ id })));
+
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.lines.map(({ line }) => line)).toEqual(["1"]);
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "enough" }]);
@@ -166,6 +180,7 @@ describe("a transport", () => {
 		);
 		for (const address of [`127.0.0.1:${port}`, "nowhere", "127.0.0.1:0", "[::1:5"]) endpoint.transport.dial(address);
 		expect(endpoint.dialsFailed).toEqual([]);
+
 		await endpoint.until(() => endpoint.dialsFailed.length === 4);
 		expect(new Map(endpoint.dialsFailed.map(({ address, reason }) => [address, reason]))).toEqual(
 			new Map([
@@ -189,19 +204,23 @@ describe("a transport", () => {
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
 		endpoint.transport.send([1], { last: "words" });
+
 		endpoint.transport.dial(other.address);
 		await Promise.all([endpoint.transport.stop(), endpoint.transport.stop()]);
 		await ended(peer.socket);
 		expect(peer.received).toEqual([{ last: "words" }]);
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "stopped" }]);
 		expect(endpoint.dialsFailed).toEqual([{ address: other.address, reason: "stopped" }]);
+
 		await endpoint.transport.stop();
 		endpoint.transport.dial(other.address);
 		endpoint.transport.send([1], PING);
 		await expect(endpoint.transport.listen()).resolves.toBeDefined();
+
 		const neverStarted = new Transport({ host: "127.0.0.1", port: 0 }, noopEvents());
 		await neverStarted.stop();
 		await expect(neverStarted.listen()).rejects.toThrow("stopped");
+
 		const stoppedEarly = new Transport({ host: "127.0.0.1", port: 0 }, noopEvents());
 		void stoppedEarly.listen();
 		await stoppedEarly.stop();

@@ -52,6 +52,7 @@ async function ask(
 		if (message.msg_type === type) resolve(message);
 	});
 	socket.on("open", () => messages.forEach((message) => socket.send(message)));
+
 	const answer = await promise;
 	socket.terminate();
 	return answer;

@@ -38,6 +38,7 @@ it("work continues a test with the residues for its proof, and P-1", { tags: "lo
 	const folder = bed.folder();
 	cpSync(fixture("0928ff9b-work", "data"), join(folder, "gimps-data"), { recursive: true });
 	cpSync(fixture("0928ff9b-work", "worktodo.txt"), join(folder, "worktodo.txt"));
+
 	const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
 	expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 	expect(parseLines(readFileSync(join(folder, "results.json.txt"), "utf8"))).toMatchObject([

@@ -14,10 +14,12 @@ it("a node keeps its key, and its results with their times, also the unsigned on
 	const folder = new OldFolder(bed, "4b673627");
 	const results = async () => parseResults((await folder.run("results --all")).stdout);
 	expect(await results()).toMatchObject(folder.resultsIn("expected-results.txt"));
+
 	// With --links 0 it does not dial the port of its remembered peer, which another test may use.
 	const options = "--http 0 --name Ada --workers 0 --links 0 --from 9680 --to 9900";
 	const node = await folder.start(`--id 26200 --port ${await freePorts()} ${options}`).listening();
 	expect(await node.state()).toMatchObject({ key: "HPWnCppvVh9nCcF2TCUyidw6kT4gegDu3aThj5icmFw" });
+
 	await node.logged("node started");
 	await node.end("SIGTERM");
 	expect(await results()).toMatchObject(folder.resultsIn("expected-results.txt"));
@@ -51,6 +53,7 @@ it("the command line of an installed service starts the same node, with its pass
 	const folder = new OldFolder(bed, "4b673627-service");
 	const report = folder.read("node-service.json");
 	folder.write("node-service.json", report.replaceAll("/srv/sophie", realpathSync(folder.path)));
+
 	const [execStart] = /^ExecStart=.*/m.exec(folder.read("gimps-node.service"))!;
 	const words = [...execStart.matchAll(/"(.*?)"/g)].slice(2).map(([, word]) => word);
 	const line = words
@@ -60,6 +63,7 @@ it("the command line of an installed service starts the same node, with its pass
 		.replace("/srv/sophie/.local/state/gimps-node", folder.path);
 	const node = await folder.start(line).listening();
 	expect((await fetch(`${node.url}/state`)).status).toBe(401);
+
 	const authorization = `Basic ${Buffer.from(`me:${folder.read("password.txt").trim()}`).toString("base64")}`;
 	expect(await (await fetch(`${node.url}/state`, { headers: { authorization } })).json()).toMatchObject({
 		key: "3B-xkXIOGBH7TIckSpSgjCqDLbOWkrLPNxl1cEWtm3U",
@@ -72,6 +76,7 @@ it("a measured plan stays in its file beside a new one", async () => {
 	const before = plans();
 	const test = folder.start("test 756839 --nice 0");
 	await expect.poll(() => Object.keys(plans())).toHaveLength(2);
+
 	await test.end("SIGTERM");
 	expect(plans()).toMatchObject(before);
 });

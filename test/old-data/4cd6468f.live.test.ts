@@ -19,8 +19,10 @@ test("a departed member's proofs are verified and exported", async ({ bed, expec
 	const old = new OldFolder(bed, "4cd6468f");
 	const results = "results --data-dir anna --port 21200 --all";
 	expect(parseResults((await old.run(results)).stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
+
 	const node = await startNode(old, `${ANNA} --network-key club.key --from 9643 --to 9643`);
 	await expect.poll(() => node.log.filter(({ msg }) => msg === "proof verified")).toHaveLength(6);
+
 	await node.end("SIGTERM");
 	await old.run(`${results} --export out --user club`);
 	expect(old.read("out/results.json.txt").match(/"proof"/g)).toHaveLength(7);
@@ -35,6 +37,7 @@ test("a member remembers who has acknowledged its proofs", async ({ bed, expect 
 	const old = new OldFolder(bed, "4cd6468f");
 	const dan = "--data-dir dan --id 21201 --name Dan --forget-peers --network-key club.key --from 9700 --to 9800";
 	await (await startNode(old, dan)).logged("range settled");
+
 	const { stderr } = await old.run("leave --data-dir dan");
 	expect(stderr).toMatch(/leav|exit/);
 	expect(stderr).not.toContain("warning");
@@ -44,6 +47,7 @@ test("the lock file of the lists does not hold up a node", async ({ bed, expect 
 	const old = new OldFolder(bed, "4cd6468f-home");
 	const file = "gimps-data/host-lab2/machine.json";
 	old.write(file, JSON.stringify({ ...JSON.parse(old.read(file)), host: hostname() }));
+
 	const node = await startNode(old, `${LAN_NODE} --from 60000 --to 60800`);
 	const key = "y1JcqNB35GkeoqyVeWKG3TRB_BGRWpvxAENYMEP69H0";
 	await expect.poll(() => node.state()).toMatchObject({ key, search: { listed: { factors: 13 } } });

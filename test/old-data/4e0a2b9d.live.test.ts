@@ -66,6 +66,7 @@ it("the command line of an installed service starts the same node", async () => 
 		"node-service.json",
 		folder.read("node-service.json").replaceAll("/srv/sophie", realpathSync(folder.path)),
 	);
+
 	const [execStart] = /^ExecStart=.*/m.exec(folder.read("gimps-node.service"))!;
 	const line = [...execStart.matchAll(/"(.*?)"/g)]
 		.slice(2)

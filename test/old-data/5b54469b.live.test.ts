@@ -14,11 +14,13 @@ afterEach(() => bed.close());
 it("a node keeps its results, and when it last saw its peers", async () => {
 	const old = new OldFolder(bed, "5b54469b");
 	expect(parseResults((await old.run("results --all")).stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
+
 	const database = await openNodeDatabase({
 		folder: join(old.path, "gimps-data/node-24200"),
 		onReport: expect.unreachable,
 	});
 	await database.close();
+
 	const times = database.restored.peers.map(({ lastSeenAt }) => Math.floor(lastSeenAt! / 1_000));
 	expect(new Set(times)).toEqual(new Set([1_798_715_100, 1_798_715_118]));
 });

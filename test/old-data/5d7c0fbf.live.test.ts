@@ -36,12 +36,14 @@ it("a node keeps its key, its results, its trust, its reservations and its proof
 	const proofs = (): string[] =>
 		readdirSync(join(folder, "node-22200", "proofs")).filter((name) => name.endsWith(".proof"));
 	const proofsBefore = proofs();
+
 	// Reservations time out, so the node's clock is put back.
 	const clock = preloadArgs(`const lag = ${Date.now() - RESTARTED_AT_MS}, now = Date.now;
 		Date.now = () => now() - lag;`);
 	const node = await bed.node(["--data-dir", folder, "--id", "22200", "--from", "9680", "--to", "220700"], {
 		env: { NODE_OPTIONS: clock.join(" ") },
 	});
+
 	const reservations = [216_103, 220_573, 220_613, 220_663, 220_681, 220_687, 220_699].map((exponent) => ({
 		exponent,
 	}));
@@ -73,6 +75,7 @@ it("a node divides its cores as it has measured", async () => {
 	const folder = copyOf("5d7c0fbf/data");
 	const file = join(folder, "node-22200", "cores.json");
 	writeFileSync(file, read(file).replace("AMD EPYC", cpus()[0]?.model.trim() ?? process.arch));
+
 	const node = await bed.node(["--data-dir", folder, "--id=22200", "--workers", "1", "--cores=2", "--from=20000000"]);
 	expect(await node.logged("cores divided")).toMatchObject({ workers: 2, threads: 1 });
 	expect(node.stdout).not.toContain("measuring cores");
@@ -81,6 +84,7 @@ it("a node divides its cores as it has measured", async () => {
 it("work continues the second stage of P-1", { tags: "long" }, async () => {
 	const folder = copyOf("5d7c0fbf-work");
 	copyOf("5d7c0fbf-work/data", join(folder, "gimps-data"));
+
 	const { stdout, stderr } = await run("work", "--dir", folder, "--exit-when-done", "--nice=0", "--memory=1");
 	expect(stderr).toContain("262034");
 	expect(parseResults(stdout)).toMatchObject([{ factors: ["216922398223"] }]);
@@ -95,6 +99,7 @@ it("a class keeps its students and their results", async () => {
 		read(folder, name).replaceAll(/\b2250(\d)\b/g, (_, index: string) => String(basePort + Number(index)));
 	const rows = moved("results.csv").trim().split("\r\n");
 	writeFileSync(join(folder, "class.json"), moved("class.json"));
+
 	const ports = [`--port=${port}`, `--http=${http}`, "--visitors=off", `--base-port=${basePort}`];
 	const teacher = bed.run(["class", ...ports, "--data-dir", folder]);
 	const state = await until(
@@ -105,9 +110,11 @@ it("a class keeps its students and their results", async () => {
 		{ id: basePort + 3, name: "ada", level: 1 },
 		{ id: basePort + 4, name: "ben", level: 0 },
 	]);
+
 	const ben = await ScriptedStudent.join(port, { name: "ben", key: "0fcee3c331aec5a0016d248ce8bb4af5" });
 	expect(ben.id).toBe(basePort + 4);
 	await teacher.end("SIGTERM");
+
 	// Columns may be added at the end.
 	for (const row of rows) expect(read(folder, "results.csv")).toContain(row);
 });

@@ -46,8 +46,10 @@ test("a renamed machine keeps its key after a reboot, and imports the lists only
 	const old = new OldFolder(bed, "707e71ac");
 	rmSync(join(old.path, LEASE));
 	replaceFields(old, `${LAB2}/machine.json`, { host: hostname() });
+
 	const node = await startNode(old, LAB_NODE);
 	await expect.poll(() => node.state()).toMatchObject({ key: LAB2_KEY, search: { listed: { factors: 2 } } });
+
 	await node.end("SIGTERM");
 	using lists = new DatabaseSync(join(old.path, LAB2, "known.sqlite"));
 	expect(lists.prepare("SELECT * FROM readings").all()).toHaveLength(1);
@@ -66,6 +68,7 @@ test("a renamed machine does not wait for the lease of its killed node", async (
 	const [folder, lock] = [statOf("."), statOf("lock.sqlite")];
 	replaceFields(old, `${LAB2}/machine.json`, { boot });
 	replaceFields(old, LEASE, { boot, device: `${folder.dev}`, folderInode: `${folder.ino}`, lockInode: `${lock.ino}` });
+
 	const node = await startNode(old, LAB_NODE);
 	expect((await node.state()).key === LAB2_KEY).toBe(IS_RECOGNIZED);
 	expect(node.stdout).not.toContain("folder locked");
@@ -75,6 +78,7 @@ test("a member keeps its key and its large results", async ({ bed, expect }) => 
 	const old = new OldFolder(bed, "707e71ac-club");
 	const { stdout } = await old.run("results --port 22200 --all");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
+
 	const node = await startNode(
 		old,
 		`join gimps-data/invitation.txt --name Sophie --workers 0 --id 22200 --peers ${await freePorts()}`,

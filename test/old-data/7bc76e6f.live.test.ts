@@ -32,6 +32,7 @@ it("a member keeps its key and its owner's commands, and continues its test", as
 			hunt: { paused: expect.any(String), is_leaving: true },
 		});
 	expect((await folder.run("status --exponent 132071")).stdout).toContain("drop");
+
 	await folder.run("resume");
 	await expect
 		.poll(async () => (await folder.run("results --from 132103")).stdout, { interval: 3_000, timeout: 200_000 })
@@ -62,6 +63,7 @@ it("verify uses up its save", async () => {
 it("a class keeps its students and their results", async () => {
 	const folder = new OldFolder(bed, "7bc76e6f-class");
 	const [http, port, basePort] = [await freePorts(), await freePorts(), await freePorts(PORT_OFFSET + 3)];
+
 	// Node ids are ports, and those of the folder may be in use.
 	const file = "gimps-class/class.json";
 	folder.write(
@@ -69,6 +71,7 @@ it("a class keeps its students and their results", async () => {
 		folder.read(file).replaceAll(/\b2950(\d)\b/g, (_, index) => String(basePort + Number(index))),
 	);
 	folder.start(`class --port ${port} --http ${http} --visitors off --base-port ${basePort}`);
+
 	const students = [
 		{ id: basePort + 3, name: "ada", level: 0 },
 		{ id: basePort + 4, name: "Zoë", level: 1, score: 812 },

@@ -15,20 +15,24 @@ async function joinLine(options: string): Promise<string> {
 test.concurrent("a node has its results, also the unsigned ones, and continues its test", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0");
 	const results = async () => parseResults((await folder.run("results --all --to 10000")).stdout);
+
 	// The results from 9900 on were stored without a time.
 	const expected = folder
 		.resultsIn("expected-results.txt")
 		.map((line) => (line.exponent < 9_900 ? line : { ...line, timestamp: expect.any(String) }));
 	const before = await results();
 	expect(before).toMatchObject(expected);
+
 	const node = folder.start(`--id 27200 --port ${await freePorts()} --http 0 --name Ada --from 132059 --to 132059`);
 	await expect.poll(() => node.stdout, SLOW_POLL).toContain("range settled");
 	expect(await node.state()).toMatchObject({
 		key: "014fnBDB3kiz0AprKYKimblJDlgRvLFUkrayyUGEAMA",
 		biggest_prime: 9_941,
 	});
+
 	await node.end("SIGTERM");
 	expect(await results()).toEqual(before);
+
 	await folder.run("results --export new --from 132059");
 	expect(folder.resultsIn("new/results.json.txt")).toMatchObject([
 		{ res64: "C21AF3A480E6D2B8", "shift-count": 130_383 },
@@ -45,10 +49,13 @@ test.concurrent("an export gets past the lock of a killed uploader", async ({ be
 test.concurrent("a job continues the test that it has taken over", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-hunt");
 	rmSync(join(folder.path, "gimps-data/node-1"), { recursive: true });
+
 	const node = await folder.start(await joinLine("--job 2")).listening();
 	await expect.poll(() => node.state()).toMatchObject({ hunt: { paused: expect.any(String) } });
+
 	await folder.run("resume --node 2");
 	await expect.poll(() => node.state(), SLOW_POLL).toMatchObject({ search: { settled: { tested: 1 } } });
+
 	await node.end("SIGTERM");
 	await folder.run("results --export new --id 2 --from 132103");
 	expect(folder.resultsIn("new/results.json.txt")).toMatchObject([
@@ -67,8 +74,10 @@ test.concurrent("jobs that have never started obey the requests that wait for th
 test.concurrent("work that has never started stays paused", async ({ bed, expect }) => {
 	const folder = new OldFolder(bed, "8450dea0-work/array");
 	folder.write("work-1/worktodo.txt", "Test=9697\n");
+
 	const work = folder.start("work --dir work-1 --exit-when-done");
 	await expect.poll(() => JSON.parse(folder.read("work-1/gimps-data/status.json")).paused).toBeTruthy();
+
 	await folder.run("resume");
 	expect((await work.ended).code).toBe(0);
 	expect(folder.resultsIn("work-1/results.json.txt")).toHaveLength(1);
@@ -90,9 +99,11 @@ test.concurrent("a peer's receipts for three of four proofs count", async ({ bed
 	const port = await freePorts();
 	const node = folder.start(`--id 27200 --port ${port} --workers 0 --from 9689 --to 9721 --stale-after 600`);
 	await node.logged("node started");
+
 	const lines = folder.read("sent-by-peer.jsonl").trim().split("\n");
 	const peer = await PlainPeer.dial(port, 27_201);
 	for (const line of lines.slice(0, 3)) peer.write(`${line}\n`);
+
 	// Its results are left out, since they would confirm the proofs in another way.
 	const pieces = lines.filter((line) => line.includes('"PIECE"'));
 	for (const [index, line] of pieces.entries()) {
@@ -102,6 +113,7 @@ test.concurrent("a peer's receipts for three of four proofs count", async ({ bed
 			.toBeGreaterThan(index >> 1);
 	}
 	await expect.poll(() => folder.find("gimps-data/*/proofs/*.sent")).toHaveLength(3);
+
 	await folder.run("leave");
 	peer.close();
 	expect(await node.logged("only copy")).toMatchObject({ proofs: 1 });

@@ -58,8 +58,10 @@ it("the second machine keeps its results and its key, even without --lan", async
 it("a node outside the host folder is found, unless it belongs to another machine", async () => {
 	const old = asLab2();
 	cpSync(join(old.path, OWN, "node-23200"), join(old.path, "gimps-data/node-5002"), { recursive: true });
+
 	const { stdout } = await old.run("results --node 5002 --mine");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
+
 	old.write("gimps-data/node-5002/host.txt", "lab1\n");
 	expect((await old.start("results --node 5002").ended).code).toBe(1);
 });
@@ -79,8 +81,10 @@ it("the second machine uses the lists in both folders, and imports into its own"
 	old.write("own.txt", "23,47\n");
 	await old.run("known shared.txt --data-dir gimps-data");
 	expect((await old.run("known own.txt")).stderr).toContain("run this command on the other machines");
+
 	const node = old.start(`--id 23200 --port ${await freePorts()} --workers 0 --from 3`);
 	await node.logged("node started");
+
 	const status = async (): Promise<unknown> => JSON.parse((await old.run("status --json")).stdout);
 	await expect.poll(async () => JSON.stringify(await status())).toContain('"factors":2');
 	expect(old.find("gimps-data/**/known.sqlite-wal")).toEqual([join(OWN, "known.sqlite-wal")]);
@@ -93,6 +97,7 @@ it("a renamed machine finds its folders again, on Linux and outside containers",
 	old.write("gimps-data/node-23200/machine.json", JSON.stringify({ ...here, host: "lab1" }));
 	expect((await keyOfNode(old)) === LAB1_KEY).toBe(isRecognized);
 	expect(old.read("gimps-data/node-23200/host.txt").trim()).toBe(isRecognized ? hostname() : "lab1");
+
 	old.write("gimps-data/host-lab2/machine.json", JSON.stringify({ ...here, host: "lab2" }));
 	expect((await keyOfNode(old)) === LAB2_KEY).toBe(isRecognized);
 });
@@ -101,6 +106,7 @@ it("grading again keeps both feedback folders, and does not take them for studen
 	const old = new OldFolder(bed, "ac42f159-feedback/download");
 	const files = old.find("feedback*/**/*.*");
 	const before = files.map((file) => old.read(file));
+
 	const judge = old.start("judge . --feedback feedback --csv");
 	expect((await judge.ended).code, judge.stderr).toBe(1);
 	expect(judge.stdout).toBe(readFileSync(join(import.meta.dirname, "ac42f159-feedback/expected-grades.csv"), "utf8"));
@@ -124,11 +130,13 @@ it("names and clone reports are understood", () => {
 	const clones = new Clones(id, Date.now, () => {});
 	const wire = new NameExchange({ id, usesLan: true, labels, clones }).wrap({ opened() {}, received() {} });
 	wire.opened({ link: 1, direction: "accepted", address: "", host: "10.7.0.1", loopback: false });
+
 	for (const line of (old.read("names.jsonl") + old.read("clones.jsonl")).trim().split("\n")) {
 		const received = parseMessage(line);
 		if (received.kind !== "message") expect.unreachable(line);
 		wire.received(1, received, line);
 	}
+
 	expect([labels.ofId(5_851_235_412_257_295), labels.ofId(5_263_895_042_883_585)]).toEqual(["lab1", "lab2"]);
 	expect(clones.hostsOf(id)).toEqual(["10.7.0.7", "10.7.0.8"]);
 });
@@ -136,10 +144,12 @@ it("names and clone reports are understood", () => {
 it("that release's dashboard can read a node without --http", async () => {
 	const old = new OldFolder(bed, "ac42f159-wire");
 	await old.start(`--id 23200 --port ${await freePorts()} --workers 0`).logged("node started");
+
 	const channel = channelOf(join(old.path, "gimps-data/node-23200"));
 	const { socket, secret } = (await openSocket(channel, new AbortController().signal))!;
 	socket.write(old.read("upgrade.jsonl").replace("SECRET", secret));
 	expect(String(await once(socket, "data"))).toBe('"upgraded"\n');
+
 	socket.write("GET /finds?after=0&since_reset HTTP/1.0\r\nHost: localhost\r\n\r\n");
 	expect(await text(socket)).toMatch(/^HTTP\/1\.1 200 [^]*"revision"/);
 });

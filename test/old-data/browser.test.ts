@@ -9,14 +9,18 @@ import { identityOf, verifyText } from "../../src/web/join/signatures.ts";
 import { newBrowserProfile, openStorage } from "../web/stored-visitor.ts";
 import { importScript, VISITOR_ID } from "./browser-profile.ts";
 
-afterEach(() => void vi.unstubAllGlobals());
+afterEach(() => {
+	vi.unstubAllGlobals();
+});
 
 test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, also after it has written them again", async () => {
 	newBrowserProfile();
 	await runInThisContext(importScript("0928ff9b"));
+
 	for (let visit = 0; visit < 2; visit++) {
 		const storage = await openStorage();
 		expect(idOfKey(identityOf(storage.seed).publicKey)).toBe(VISITOR_ID);
+
 		const { node, search } = storage.restoreState();
 		const { batches } = storage.readBatches(search!.journals.map(({ key, seq }) => [key, 1, seq]));
 		expect(batches.filter((batch) => verifyText(batch.key, batchText(batch), batch.sig))).toHaveLength(17);
@@ -25,6 +29,7 @@ test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, al
 		]);
 		expect(search).toMatchObject({ lease: { cells: [216_096], from: 216_103 }, known: { length: 2 } });
 		expect(storage.unfinishedTest).toMatchObject({ exponent: 216_103, current: { iteration: 94_266, shift: 125_599 } });
+
 		storage.saveTest(storage.unfinishedTest!);
 		await storage.store({}, true);
 	}
@@ -33,8 +38,10 @@ test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, al
 test("4e0a2b9d: a browser keeps its key, and a test whose checksums hold", async () => {
 	newBrowserProfile();
 	await runInThisContext(importScript("4e0a2b9d"));
+
 	const { seed, unfinishedTest } = await openStorage();
 	expect(idOfKey(identityOf(seed).publicKey)).toBe(5_236_304_278_474_989);
+
 	const { checksum } = withChecksum(unfinishedTest!.current);
 	expect(unfinishedTest).toMatchObject({ exponent: 216_103, current: { iteration: 1_826, checksum } });
 });

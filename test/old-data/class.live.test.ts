@@ -15,14 +15,17 @@ afterAll(() => bed.close());
 test("a class of 0928ff9b keeps its students and results, and recognises them by their former keys", async () => {
 	const folder = bed.folder();
 	cpSync(new URL("0928ff9b-class", import.meta.url), folder, { recursive: true });
+
 	const results = readFileSync(join(folder, "results.csv"));
 	const [http, port] = [await freePorts(), await freePorts()];
+
 	// Node ids are ports, and those of this folder lie among the ports that the system gives to
 	// outgoing connections.
 	const basePort = await freePorts(PORT_OFFSET + 3);
 	const moved = (text: string): string =>
 		text.replaceAll(/\b3470(\d)\b/g, (_, index: string) => String(basePort + Number(index)));
 	writeFileSync(join(folder, "class.json"), moved(readFileSync(join(folder, "class.json"), "utf8")));
+
 	const teacher = bed.run([
 		"class",
 		`--port=${port}`,
@@ -32,6 +35,7 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 		"--data-dir",
 		folder,
 	]);
+
 	const state = await until(
 		"the page answers",
 		async () => (await (await fetch(`http://127.0.0.1:${http}/cluster`)).json()) as ClusterState,
@@ -40,16 +44,19 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 		{ id: basePort + 3, name: "ada", level: 1, rules: [] },
 		{ id: basePort + 4, name: "ben", level: 1, rules: [] },
 	]);
+
 	const ben = await ScriptedStudent.join(port, {
 		name: "ben",
 		key: "new 1",
 		formerKey: "c56697969c75ce32199ef47b1040d017",
 	});
+
 	// Ada joined with 8f66c220, whose key was the name.
 	const ada = await ScriptedStudent.join(port, { name: "ada", key: "new 2", formerKey: "unknown" });
 	expect(ada.id).toEqual(basePort + 3);
 	expect(ben.id).toEqual(basePort + 4);
 	await teacher.end("SIGTERM");
+
 	// Two columns have been added since.
 	const table = readFileSync(join(folder, "results.csv"), "utf8");
 	expect(table.replaceAll(/(,[^,\r\n]*){2}$/gm, "")).toBe(moved(results.toString()));

@@ -22,6 +22,7 @@ it("restores hidden lines and resumes the dropped test", async () => {
 	rmSync(join(folder.path, "p0004441"));
 	await folder.run(WORK);
 	expect(folder.read("worktodo.txt")).toMatch(/^# my own list\nECM2=.*\n; dropped by the server.*\n$/);
+
 	folder.write("worktodo.add", "PRP=N/A,1,2,4447,-1,99,0\nPRP=N/A,1,2,110051,-1,99,0\n");
 	await folder.run(WORK);
 	expect(folder.resultsIn("results.json.txt").slice(2)).toMatchObject([

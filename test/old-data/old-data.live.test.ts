@@ -122,6 +122,7 @@ describe.concurrent("nodes of earlier versions", () => {
 			...extraArgs,
 		]);
 		expect(await node.ended, node.stderr + node.stdout).toEqual({ code: 0, signal: null });
+
 		const reader = new DatabaseReader(join(folder, "node-24060"));
 		const records = [...reader.batches()].flatMap(recordsOf);
 		reader.close();
@@ -139,6 +140,7 @@ describe.concurrent("nodes of earlier versions", () => {
 		const database = new DatabaseSync(join(folder, "node-24060", "ledger.sqlite"));
 		database.exec("ANALYZE; CREATE INDEX mine ON pages (high)");
 		database.close();
+
 		const records = await searchRange(folder, [44_501, 44_501]);
 		expect(records).toHaveLength(150);
 		expect(records.at(-1)).toMatchObject({ exponent: 44_501, kind: "LL", res64: "40755C45A05FA7C0", shift: 2_099 });
@@ -153,10 +155,12 @@ describe.concurrent("nodes of earlier versions", () => {
 	it("left work lists that can be completed", async () => {
 		const folder = copyOf("38ed27a-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
+
 		const args = ["--dir", folder, "--user", "me", "--computer", "lab7", "--nice", "0"];
 		const work = bed.run(["work", ...args, "--proof-power", "2", "--exit-when-done"]);
 		expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# mine\n");
+
 		const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
 		// On a busy machine tests take long, so that it is worth searching for factors first. That adds
 		// a result.
@@ -174,9 +178,11 @@ describe.concurrent("nodes of earlier versions", () => {
 		async () => {
 			const folder = copyOf("0c06947c-work");
 			renameSync(join(folder, "data"), join(folder, "gimps-data"));
+
 			const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
 			expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });
 			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("# my own list\n");
+
 			const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
 			expect(results.map((line): unknown => JSON.parse(line))).toMatchObject([{ status: "P", exponent: 216_091 }]);
 			expect(work.stderr).toMatch(

@@ -69,9 +69,11 @@ test("the home folder and quotes are recognised in paths that no shell has expan
 		readConfig(NODE_OPTIONS, { config: configFile({ "data-dir": path }) }, {})["data-dir"],
 		readConfig(WORK_OPTIONS, {}, { GIMPS_NODE_DIR: path }).dir,
 	];
+
 	for (const path of ["~/gimps", '"~/gimps"', "$HOME/gimps", "'${HOME}/gimps'", "%USERPROFILE%/gimps"]) {
 		expect(read(path)).toEqual(Array(4).fill(`${home}/gimps`));
 	}
+
 	for (const path of ["/data/~/$HOME", "data~", "it's"]) expect(read(path)).toEqual(Array(4).fill(path));
 	expect(read('"/my data"')).toEqual(Array(4).fill("/my data"));
 	expect(() => read("~anna/gimps")).toThrow(UsageError);
@@ -257,13 +259,16 @@ test.each([
 ] as const)("a config file and a network key can be saved as %s, with Windows line ends", (encoding, encode) => {
 	const warn = vi.spyOn(process.stderr, "write").mockReturnValue(true);
 	onTestFinished(() => warn.mockRestore());
+
 	const save = (name: string, text: string): string => {
 		writeFileSync(join(folder, name), encode(text.replaceAll("\n", "\r\n")));
 		return join(folder, name);
 	};
+
 	const config = save("saved.json", '{\n"port": 7003,\n"name": "M\u00fcller"\n}\n');
 	expect(readConfig(NODE_OPTIONS, { config }, {})).toMatchObject({ port: 7_003, name: "M\u00fcller" });
 	expect(warn).toHaveBeenCalledTimes(encoding === "Windows-1252" ? 1 : 0);
+
 	const key = Buffer.alloc(32, 7);
 	expect(
 		readConfig(NODE_OPTIONS, { "network-key": save("saved.key", `${formatNetworkKey(key)}\n`) }, {})["network-key"],

@@ -22,9 +22,11 @@ test("the documented jq command traces a PRIME", async ({ skip }) => {
 		const dialled = peers.length > 0 ? ["--peers", peers.map((peer) => firstPort + peer).join()] : [];
 		return bed.node([...identity, ...dialled, "--links", "0", "--stale-after", "600", ...args]);
 	};
+
 	// In a chain each node has only one way to receive the PRIME, so the output is always the same.
 	const [last, second] = [await start(2, []), await start(1, [2])];
 	await second.logged("link opened", { peer: 5_003 });
+
 	// 2^13 - 1 is the fifth prime, so the finder has its link by then.
 	const finder = await start(0, [1], ["--workers", "1", "--to", "13", "--generate-every", "1"]);
 	const folder = bed.folder();
@@ -41,6 +43,7 @@ test("logs the largest prime after a restart", async () => {
 	(await bed.peer(node, 100_001)).send("PRIME", { data: 127 });
 	await node.logged("largest prime");
 	await node.end("SIGTERM");
+
 	const again = await bed.node(args);
 	expect(await again.logged("summary")).toMatchObject({ exponent: 127, finder: 100_001 });
 });

@@ -26,12 +26,15 @@ function startDriver({ hasStorage = true } = {}) {
 		},
 		timerAt: () => Infinity,
 	};
+
 	const storage = {
 		write: ({ rejectedKey = "prime" }, isDurable: boolean, done: Done) => {
 			log.push(isDurable ? `${rejectedKey}, durably` : rejectedKey);
 			writes.push(done);
 		},
-		"read-batches": (): void => void log.push("read"),
+		"read-batches": (): void => {
+			log.push("read");
+		},
 	};
 	const driver = createDriver(core, {
 		clock: { now: () => clock.now, after: (ms, callback) => clock.after(ms, callback), setTimer: () => {} },
@@ -80,8 +83,10 @@ it("delays nothing without storage", () => {
 it("reaches a checkpoint after the preceding writes", () => {
 	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b"));
+
 	const isReached = driver.checkpoint();
 	emit(store("c"));
+
 	const reached = [null, "full", null].map((error) => {
 		clock.runUntil(clock.now + 5_000);
 		endWrite(error);
@@ -95,7 +100,9 @@ it("coalesces pending writes for one prime", () => {
 	const { driver, emit, storage } = startDriver();
 	const record = (exponent: number, finder: number): object => ({ type: "record", exponent, finder });
 	emit(store("a"), store("b"), record(13, 3), record(17, 3), record(13, 2), record(13, 1));
-	storage.write = (records) => void written.push(records);
+	storage.write = (records) => {
+		written.push(records);
+	};
 	driver.stop();
 	expect(written).toEqual([{ rejectedKey: "b" }, { primes: [record(13, 1)] }, { primes: [record(17, 3)] }]);
 });
@@ -120,6 +127,7 @@ it("retries a failed write every 5 s", () => {
 		emit(store("a", true), READ, store("b"));
 		expect(endWrite("full")).toEqual(["keeping-failed full", "read", "works: false"]);
 		expect(emit(READ)).toEqual(["read"]);
+
 		for (const error of ["full", null]) {
 			clock.runUntil(clock.now + 4_999);
 			expect(emit()).toEqual([]);
@@ -147,6 +155,7 @@ it.for([
 ] as const)("when stopped while a write %s, flushes %j", ([state, handed]) => {
 	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b", true));
+
 	if (state !== "is running") endWrite("full");
 	if (state === "is running again") clock.runUntil(5_000);
 	emit();
@@ -173,8 +182,10 @@ it.for(["the write ends", "a minute passes", "the node stops"])("logs what a slo
 		emit(store("a"), ...times(10_000 + lost, () => send("HAVE")));
 		if (when === "a minute passes") clock.runUntil(60_000);
 		if (when === "the node stops") driver.stop();
+
 		const lines = (when === "the write ends" ? endWrite() : emit()).filter((line) => line !== "HAVE");
 		expect(lines).toEqual(lost === 0 ? [] : ["storage-slow 3"]);
+
 		clock.runUntil(200_000);
 		expect(emit()).toEqual([]);
 	}

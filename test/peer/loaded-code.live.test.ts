@@ -28,6 +28,7 @@ beforeAll(async () => {
 	await node.logged("summary");
 	await node.end("SIGTERM");
 	urls = readFileSync(list, "utf8").split(" ");
+
 	const maps = urls.filter((url) => url.startsWith("file:")).map((url) => `${fileURLToPath(url)}.map`);
 	sources = maps
 		.filter((map) => existsSync(map))

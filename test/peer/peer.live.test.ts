@@ -23,12 +23,16 @@ async function startPeer(id: number, peers: readonly string[]) {
 		},
 	);
 	const lines: object[] = [];
-	const log = (event: string, fields: object): void => void lines.push({ event, ...fields });
+	const log = (event: string, fields: object): void => {
+		lines.push({ event, ...fields });
+	};
+
 	const peer = createPeer<NodeInput, NodeOutput>(
 		{ host: "127.0.0.1", port: 0 },
 		{ core, clock: new SystemClock(), log, handlers: RELAY_HANDLERS },
 	);
 	onTestFinished(peer.stop);
+
 	const { port } = await peer.transport.listen();
 	peer.start({ type: "start", restored: { primes: [], peers: [] } });
 	return { core, port, lines };

@@ -11,9 +11,11 @@ import { FACTOR_VARIANTS, LANE_VARIANTS, VARIANTS } from "../../src/engine/kerne
 function cloneBeingBuilt() {
 	const root = mkdtempSync(join(tmpdir(), "gimps-node-test-"));
 	onTestFinished(() => rmSync(root, { recursive: true }));
+
 	for (const path of ["package.json", "src/common", "src/platform"]) {
 		cpSync(new URL(`../../${path}`, import.meta.url), join(root, path), { recursive: true });
 	}
+
 	mkdirSync(join(root, "dist"));
 	const [lock, file] = [join(root, "dist/.building"), join(root, "dist/kernel.wasm")];
 	const { waitForBuiltFile } = createRequire(import.meta.url)(join(root, "src/platform/built-files.ts"));

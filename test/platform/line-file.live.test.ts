@@ -11,8 +11,10 @@ test("lines that do not fit are dropped and counted, no line is written in part,
 }) => {
 	const obstacle = diskSkipReason();
 	if (obstacle !== undefined) return skip(obstacle);
+
 	const folder = temporaryFolder();
 	mkdirSync(join(folder, "disk"));
+
 	const disk = await SmallDisk.open(join(folder, "disk"), 64);
 	const path = `/proc/${disk.program[2]}/root${disk.folder}/log`;
 	const file = openSync(path, "a");
@@ -20,12 +22,14 @@ test("lines that do not fit are dropped and counted, no line is written in part,
 	const write = lineWriter(file, { onLost: () => lost++, onRecovered: (count) => write(`${count} lost\n`) });
 	write("first\n");
 	disk.fill();
+
 	// Some lines still fit into the last disk block of the file.
 	for (let i = 0; i < 100; i++) write(`${"x".repeat(99)}\n`);
 	const before = lost;
 	disk.empty();
 	write("last\n");
 	const written = readFileSync(path, "utf8").split("\n");
+
 	closeSync(file);
 	await disk.close();
 	expect(before).toBeGreaterThan(50);

@@ -47,14 +47,17 @@ it("a compute process that gets no time to read a request to stop has normal pri
 		dataDir,
 	]);
 	await until("it tests", async () => /M3021377 +(TF|P-1|PRP)/.test((await runGimpsNode(["status"], { dataDir })).out));
+
 	const compute = Number.parseInt(proc(node.pid, `task/${node.pid}/children`));
 	process.kill(compute, "SIGSTOP");
 	const pausing = runGimpsNode(["pause"], { dataDir });
+
 	try {
 		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 0$/);
 	} finally {
 		process.kill(compute, "SIGCONT");
 	}
+
 	await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
 	await pausing;
 });

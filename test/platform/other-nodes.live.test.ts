@@ -34,9 +34,11 @@ test("a cluster and the grader run on a Node that has dropped V8's flags", async
 		for word; do case $word in --no-maglev | --*-semi-space-size*) exit 9;; esac; done
 		exec "${process.execPath}" "$@"`;
 	writeFileSync(join(folder, "node"), wrapper, { mode: 0o755 });
+
 	const options = preloading(folder, `process.execPath = __dirname + "/node";`);
 	const judge = bed.run(["judge", `${ROOT}test/teaching/judge/solutions/respond.py`], options);
 	expect((await judge.ended).code, judge.stdout).toBe(0);
+
 	const args = ["--nodes", "2", "--throttle", "50", "--http", "0", "--base-port", `${await freePorts(4)}`];
 	expect(await bed.run(["cluster", ...args], options).logged("listening")).toMatchObject({ level: "info" });
 });

@@ -28,7 +28,9 @@ it.each([
 	{ SLURM_CPUS_ON_NODE: "1", SLURM_MEM_PER_NODE: "300" },
 	{ SLURM_CPUS_ON_NODE: "8", SLURM_CPUS_PER_TASK: "1", SLURM_MEM_PER_CPU: "300" },
 ])("a job of Slurm gets what it was allotted, also without cgroups: %j", (variables) => {
-	onTestFinished(() => void vi.unstubAllEnvs());
+	onTestFinished(() => {
+		vi.unstubAllEnvs();
+	});
 	for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
 	expect(logicalCores(machine("", {}))).toBe(1);
 	expect(memoryBytes(machine("", {}))).toEqual(300 * 2 ** 20);

@@ -30,6 +30,7 @@ export function declarations(): Declarations {
 				table.add(`exports of ${root.name}`, "gives", JSON.stringify(name));
 			}
 		}
+
 		return table.rows();
 	} finally {
 		api.close();
@@ -59,6 +60,7 @@ function isCompatible(releasedRow: string, currentRow: string): boolean {
 	const allows = (kinds: string[], kind: string): boolean =>
 		kinds.includes(kind) || kinds.includes("unknown") || (isText(kind) && kinds.includes("string"));
 	if (releasedRow.startsWith("takes")) return released.every((kind) => allows(current, kind));
+
 	const texts = released.filter(isText);
 	const hasNewType = current.some((kind) => !allows(released, kind) && !(isText(kind) && texts.length > 0));
 	return !hasNewType && texts.every((text) => current.includes(text));
@@ -119,6 +121,7 @@ class Table {
 		const checker = this.#checker;
 		const signatures = checker.getSignaturesOfType(type, SignatureKind.Call);
 		this.add(path, direction, signatures.length > 0 ? "function" : "object");
+
 		for (const signature of signatures) {
 			for (const index of signature.parameters.keys()) {
 				const opposite = direction === "gives" ? "takes" : "gives";
@@ -126,6 +129,7 @@ class Table {
 			}
 			this.addType(`${path}()`, direction, checker.getReturnTypeOfSignature(signature));
 		}
+
 		const fields = checker.getPropertiesOfType(type).map((symbol) => ({
 			// The compiler numbers names such as Symbol.asyncDispose.
 			name: symbol.name.replace(/^__@(\w+)@\d+$/, "$1"),
@@ -135,6 +139,7 @@ class Table {
 		const owner = path + tags.map((tag) => `<${checker.typeToString(tag.type).replaceAll('"', "")}>`).join("");
 		if (tags.length > 0) this.add(owner, direction, "object");
 		for (const field of fields) this.addType(`${owner}.${field.name}`, direction, field.type);
+
 		for (const { valueType } of checker.getIndexInfosOfType(type)) {
 			// A field of unknown name and type promises nothing.
 			if ((valueType.flags & TypeFlags.Unknown) === 0) this.addType(`${owner}[]`, direction, valueType);

@@ -24,18 +24,22 @@ export async function formats(): Promise<string[]> {
 	const bed = new TestBed();
 	const folder = bed.folder();
 	const read = (file: string): string => readFileSync(join(folder, file), "utf8");
+
 	const run = async (words: string, ...paths: string[]): Promise<string> => {
 		const command = bed.run([...words.split(" "), ...paths]);
 		if ((await command.ended).code !== 0) throw new Error(`${words}: ${command.stderr}`);
 		return command.stdout;
 	};
+
 	try {
 		writeFileSync(join(folder, "worktodo.txt"), WORKTODO);
 		await run("work --exit-when-done --nice 0 --user ada --computer lab7 --proof-power 2 --dir", folder);
+
 		// A busy machine factors deeper, so one composite number might leave no test.
 		const search = "--from 9680 --to 9735 --prove-above 0 --exit-when-done --nice 0";
 		const log = await run(`--port ${await freePorts()} ${search} --data-dir`, folder);
 		await run("results --user ada --from 9680 --data-dir", folder, "--export", join(folder, "export"));
+
 		const outputs = {
 			"results.json.txt": read("results.json.txt"),
 			"status.json": read("gimps-data/status.json"),

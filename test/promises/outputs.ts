@@ -93,6 +93,7 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 	const cwd = bed.folder();
 	const port = await freePorts(3);
 	const table: Outputs = {};
+
 	const start = (line: string): DaemonProcess => {
 		const words = line
 			.replace("PORT", `${port}`)
@@ -104,6 +105,7 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 			program: [process.execPath, join(clone, "bin/gimps-node.js")],
 		});
 	};
+
 	const runAll = async (lines: readonly string[]): Promise<void> => {
 		for (const line of lines) {
 			const command = start(line);
@@ -111,6 +113,7 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 			table[line] = [`exit code ${code}`, ...(line.includes("--csv") ? columnsOf : shapeOf)(command.stdout)];
 		}
 	};
+
 	try {
 		await runAll(COMPUTING);
 		writeInputs(cwd);
@@ -194,6 +197,7 @@ function formatOf(value: unknown): string {
 	if (typeof value !== "string") return "";
 	if (isRecent(Date.parse(value.replace(/Z?$/, "Z")))) return ` in UTC, as ${value.replaceAll(/\d/g, "0")}`;
 	if (/^[\dA-F]{32,}$/.test(value)) return ` of ${value.length} capital hexadecimal digits`;
+
 	return /^[\w-]{43}$/.test(value) ? " of 32 bytes in base64url" : "";
 }
 

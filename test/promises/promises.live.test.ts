@@ -73,6 +73,7 @@ describe("exit codes", () => {
 		const interrupted = bed.run(["test", "3021377", "--data-dir", bed.folder()]);
 		while (!interrupted.stderr.includes("M3021377") && interrupted.child.exitCode === null) await sleep(100);
 		interrupted.child.kill("SIGINT");
+
 		const exits = await Promise.all([...commands, interrupted].map(({ ended }) => ended));
 		expect(exits.map(({ code }) => code)).toEqual([0, 1, 2, 130]);
 	});

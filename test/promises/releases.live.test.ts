@@ -64,6 +64,7 @@ describe("for real", () => {
 		await Promise.all(nodes.slice(0, 2).map((node) => node.logged("largest prime", { originator: first })));
 		expect(await outputOf("status")).toContain(String(first + 2));
 		expect(await outputOf("pause")).toContain("paused");
+
 		await outputOf("resume");
 		await outputOf("leave");
 		expect(await Promise.all(nodes.map(async ({ ended }) => (await ended).code))).toEqual([0, 0, 0]);

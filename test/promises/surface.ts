@@ -57,6 +57,7 @@ export async function surface(): Promise<Surface> {
 		const help = await new Promise<string>(
 			(resolve) => void parser.parse([name, "--help"], (_: unknown, __: unknown, text: string) => resolve(text)),
 		);
+
 		options[name] = Object.fromEntries(
 			Object.entries(table).map(([option, { fallback = null, read }]) => [
 				option,
@@ -66,11 +67,13 @@ export async function surface(): Promise<Surface> {
 				},
 			]),
 		);
+
 		const text = [help, ...examples.flat()].join("\n");
 		words[name] = [...new Set([...text.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
 			.filter((word) => !/^\[(string|boolean|number|default|required)\]$/.test(word))
 			.toSorted();
 	}
+
 	const fake = new FakeNode(5_001, {
 		search: {
 			...IDLE,

@@ -18,6 +18,7 @@ it("the metric of processor time counts seconds", async () => {
 	const startedAt = performance.now();
 	const node = await bed.node(["--workers", "1", "--from", "44497", "--to", "44497"]);
 	await node.logged("range settled");
+
 	const used = await until("the node has counted its work", async () => {
 		const text = await (await fetch(`${node.url}/metrics`)).text();
 		return Number(/^gimps_node_compute_cpu_seconds_total\{.*\} (.+)$/m.exec(text)?.[1]) || false;
@@ -31,6 +32,7 @@ it("the metric of processor time counts seconds", async () => {
 it("/events sends the object of /state, and an array of the entries of /message_log", async () => {
 	const node = await bed.node(["--ping-every", "100", "--stale-after", "600"]);
 	await bed.peer(node, 9);
+
 	const [firstEntry] = (await (await fetch(`${node.url}/message_log`)).json()) as unknown[];
 	const { body } = await fetch(`${node.url}/events`);
 	const events = body!.pipeThrough(new TextDecoderStream()).pipeThrough(new EventSourceParserStream());
@@ -39,6 +41,7 @@ it("/events sends the object of /state, and an array of the entries of /message_
 		received.set(event, JSON.parse(data));
 		if (received.size === 2) break;
 	}
+
 	expect([...received.keys()]).toEqual(["state", "message"]);
 	expect(Object.keys(received.get("state")!)).toEqual(Object.keys(await node.state()));
 	expect(received.get("message")).toEqual(expect.arrayContaining([firstEntry]));
@@ -48,6 +51,7 @@ it("the status file has a running test's progress in percent, and the time to go
 	const folder = bed.folder();
 	writeFileSync(join(folder, "worktodo.txt"), `Test=${LONG_EXPONENT}\n`);
 	bed.run(["work", "--nice", "0", "--dir", folder]);
+
 	const { percent, iteration, iterations, msPerIteration, secondsToGo } = await until("the test has begun", () => {
 		const [worker] = JSON.parse(readFileSync(join(folder, "gimps-data/status.json"), "utf8")).workers;
 		return worker.kind === "LL" && worker.iteration > 0 && worker.msPerIteration > 0 && worker;

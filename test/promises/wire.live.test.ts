@@ -14,11 +14,13 @@ it("two nodes exchange every kind of message, with the fields of 1.3.0", async (
 	const recording = readFileSync(`${ROOT}test/protocol/releases/8450dea0.jsonl`, "utf8");
 	const released = wireFieldsOf(recording.trim().split("\n")).filter((field) => !VARYING.test(field));
 	for (const kind of Object.keys(KINDS)) expect(released).toContain(`${kind} object`);
+
 	const recorded = await recordWire(ROOT, (lines) => {
 		const sent = wireFieldsOf(lines);
 		expect(released.filter((field) => !sent.includes(field))).toEqual([]);
 		return true;
 	});
+
 	// These proofs fit into one piece, so its bytes have the hash of the whole file.
 	const messages = recorded.map((line) => JSON.parse(line));
 	const { data: piece } = messages.find(({ msg_type, data }) => msg_type === "PIECE" && data.bytes);

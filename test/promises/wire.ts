@@ -29,11 +29,13 @@ export async function recordWire(clone: string, isComplete: (lines: string[]) =>
 			input.on("error", () => {}).on("close", () => [client, server].forEach((each) => each.destroy()));
 		}
 	});
+
 	const start = (options: string) =>
 		bed.run(`${OPTIONS} ${options}`.split(" "), {
 			cwd: bed.folder(),
 			program: [process.execPath, join(clone, "bin/gimps-node.js")],
 		});
+
 	try {
 		await once(proxy.listen(port + 2, "127.0.0.1"), "listening");
 		await start(`--id 1 --port ${port} --name Ada`).logged("range settled");

@@ -18,5 +18,6 @@ it("tests only known primes that are quick to test, and each at most once", () =
 		}
 		node.pass(10 * SECOND);
 	}
+
 	expect(checked).toEqual(known.filter((exponent) => exponent > 2 && secondsPerTest(exponent) <= 60));
 });

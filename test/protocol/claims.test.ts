@@ -51,6 +51,7 @@ describe("announced primes", () => {
 	it("are tested in ascending order", () => {
 		const claims = createClaims();
 		for (const exponent of [521, 31, 127]) claims.add(prime(exponent, 5));
+
 		const tested: number[] = [];
 		for (let next = claims.next(); next !== null; next = claims.next()) {
 			expect(next.verdict).toBeNull();
@@ -68,10 +69,12 @@ describe("announced primes", () => {
 		claims.next();
 		seconds = 0;
 		expect(claims.next()).toBeNull();
+
 		seconds = 1;
 		claims.add(prime(127, 5));
 		claims.decide(31);
 		expect(claims.next()).toBeNull();
+
 		claims.decide(31, "unverified");
 		expect(claims.next()).toEqual({ exponent: 127, verdict: null });
 		expect(claims.unverified).toEqual([]);
@@ -90,6 +93,7 @@ describe("announced primes", () => {
 		const exponents = [80_000_000, 82_589_933, 140_000_000];
 		for (const exponent of exponents) claims.add(prime(exponent, 5));
 		expect(exponents.map((exponent) => claims.isUnverified(exponent))).toEqual([true, false, false]);
+
 		for (let count = 3; count <= 1_024; count++) claims.add(prime(90_000_000 + count, 5));
 		expect(exponents.map((exponent) => claims.decide(exponent) !== undefined)).toEqual([false, true, true]);
 	});
@@ -97,6 +101,7 @@ describe("announced primes", () => {
 	it("overtake only the finds below them", () => {
 		const claims = createClaims();
 		expect(claims.knowsPrimeAbove(2)).toBe(false);
+
 		claims.add(prime(13, 5));
 		expect(claims.knowsPrimeAbove(7)).toBe(true);
 		expect(claims.knowsPrimeAbove(13)).toBe(false);
@@ -107,6 +112,7 @@ describe("announced primes", () => {
 		const claims = createClaims();
 		claims.add(prime(216_091, 5));
 		expect(claims.next()).toEqual({ exponent: 216_091, verdict: null });
+
 		let count = 0;
 		for (const exponent of candidatesAbove(300_000)) {
 			if (++count > 2 * MAX_CLAIMS) break;
@@ -122,6 +128,7 @@ describe("announced primes", () => {
 		const claims = createClaims();
 		claims.add(prime(136_279_841, 5));
 		expect(claims.next()).toEqual({ exponent: 136_279_841, verdict: "known" });
+
 		claims.decide(136_279_841, "known");
 		const first = KNOWN_LIST_COMPLETE_TO + 1;
 		for (let exponent = first; exponent < first + MAX_CLAIMS + 10; exponent++) {
@@ -129,6 +136,7 @@ describe("announced primes", () => {
 			expect(claims.next()).toEqual({ exponent, verdict: "unverified" });
 			claims.decide(exponent, "unverified");
 		}
+
 		const last = first + MAX_CLAIMS + 10;
 		expect(claims.unverified.map(({ data }) => data)).toEqual(
 			Array.from({ length: MAX_UNVERIFIED_CLAIMS }, (_, index) => last - MAX_UNVERIFIED_CLAIMS + index),
@@ -136,6 +144,7 @@ describe("announced primes", () => {
 		// The oldest were forgotten.
 		expect(claims.decide(first)).toBeUndefined();
 		expect(claims.decide(last - 1)?.message.data).toEqual(last - 1);
+
 		claims.clear();
 		expect(claims.unverified).toEqual([]);
 	});

@@ -16,6 +16,7 @@ function start({ hasTested = false, ...options }: Options & { hasTested?: boolea
 	sender.send("PRIME", LARGER);
 	if (hasTested) node.feed({ type: "verdict", exponent: LARGER, verdict: "prime", outcome: null });
 	node.pass(3 * SECOND);
+
 	const announce = (id: number) => sender.sendSigned(PRIME, node.author(`finder ${id}`).key, { msg_originator: id });
 	const publish = (id: number) => {
 		const author = node.author(`finder ${id}`);
@@ -30,7 +31,9 @@ it.for<[string, Parameters<typeof start>[0]]>([
 	["runs its user's function", { respond: (state, message) => (message.data === PRIME ? [] : sample(state, message)) }],
 ])("a node that %s sends the winner's PRIME once, to peers with keys", ([, options]) => {
 	const { node, withKey, plain, announce, publish } = start(options);
-	for (const step of [announce, publish]) for (const id of [8, 7, 9]) step(id);
+	for (const step of [announce, publish]) {
+		for (const id of [8, 7, 9]) step(id);
+	}
 	node.pass(15 * SECOND);
 	expect([withKey, plain].map(findersSentTo)).toEqual([[7], []]);
 });
@@ -50,6 +53,7 @@ it("an old prime changes its finder only once there is evidence", () => {
 	node.pass(MINUTE);
 	announce(7);
 	expect(node.events("finder-settled")).toEqual([]);
+
 	for (const id of [7, 8]) publish(id);
 	node.pass(5 * SECOND);
 	expect(node.events("finder-settled")).toMatchObject([{ exponent: PRIME, originator: 7 }]);
@@ -76,12 +80,14 @@ it("a held PRIME is not reported as the cause of a credit that the same timer se
 	node.pass(MINUTE);
 	announce(7);
 	sender.send("PRIME", 127, { msg_originator: 9 });
+
 	node.pass(MINUTE);
 	for (const id of [7, 8]) publish(id);
 	node.connect({ id: 6 }).send("PRIME", 127);
 	node.clear();
 	node.jump(5 * SECOND);
 	expect(node.events("finder-settled")).toMatchObject([{ exponent: PRIME, originator: 7 }]);
+
 	const report = node.of("message-received").find(({ message }) => message.data === 127);
 	expect(report.decisions).toEqual([{ decision: "smaller", exponent: 127 }]);
 });

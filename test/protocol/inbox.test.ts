@@ -47,6 +47,7 @@ it("waits two seconds for the signed copies of a new peer's PRIMEs, and then rep
 	node.clear();
 	node.jump(2 * SECOND - 1);
 	expect(node.core.status().largest.finder).toBe(5003);
+
 	node.jump(SECOND);
 	expect(node.of("message-received").flatMap(({ decisions = [] }) => decisions)).toMatchObject([
 		{ peer: 5002 },
@@ -61,6 +62,7 @@ it.for([
 	const node = new ScriptedNode({ search: "alone", searches: false });
 	const peer = node.open({ answersPings: false });
 	if (isKnown) peer.send("PING");
+
 	let openMs = 0;
 	for (; peer.isOpen && openMs < 5 * MINUTE; openMs += 4 * SECOND) {
 		node.pass(4 * SECOND);

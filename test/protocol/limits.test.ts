@@ -69,6 +69,7 @@ it("a first message fits the untrusted line limit", () => {
 	const ping = JSON.stringify({ ...longest, msg_type: "PING", data: null, msg_peers });
 	expect(parseMessage(ping)).toMatchObject({ message: { msg_peers } });
 	expect(Buffer.byteLength(ping)).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.untrustedLineLimitBytes);
+
 	const line = JSON.stringify(longest);
 	expect(parseMessage(line)).toMatchObject({ kind: "message", message: longest });
 	expect(Buffer.byteLength(line)).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.untrustedLineLimitBytes);

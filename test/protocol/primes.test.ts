@@ -52,6 +52,7 @@ describe("a claim", () => {
 		ann.send("PRIME", 9_689, { msg_originator: 7001 });
 		expect(node.events("claim-queued")).toEqual([]);
 		expect(node.of("check")).toEqual([]);
+
 		node.author("bob").publish(ll(9_689));
 		node.finish(9_689);
 		expect(node.events("prime-confirmed")).toEqual([{ exponent: 9_689, finder: 7001, gap_below: 21_701 }]);
@@ -61,11 +62,13 @@ describe("a claim", () => {
 		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
 		const peers = times(2, () => node.connect());
 		const huge = openFrom(80_000_000, 1_024);
+
 		const queued = (exponent: number, index: number): boolean => {
 			node.clear();
 			peers[index % 2]!.send("PRIME", exponent);
 			return node.events("claim-queued").length > 0;
 		};
+
 		[13, ...huge].forEach(queued);
 		expect(queued(13, 0)).toBe(false);
 		expect(queued(huge[1]!, 1)).toBe(false);
@@ -82,6 +85,7 @@ describe("a claim", () => {
 		node.feed({ type: "sleep" });
 		verdict(node, 17);
 		expect(node.of("check").map(({ exponent }) => exponent)).toEqual([13, 17]);
+
 		node.feed({ type: "wake-up" });
 		expect(node.of("check")).toHaveLength(3);
 	});
@@ -122,6 +126,7 @@ describe("the credit", () => {
 		expect(node.of("check")).toEqual([]);
 		expect(node.events("claim-queued")).toEqual([]);
 		expect(node.of("record")).toEqual([]);
+
 		ann.sendLine(JSON.stringify({ ...message, data: 17, ttl: 2 }));
 		verdict(node, 17);
 		expect(largest(node)).toEqual([17, 7000]);
@@ -148,6 +153,7 @@ describe("the credit", () => {
 		const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 10 });
 		node.pass(0);
 		node.finish(216_091);
+
 		node.restart({ loadsLate: true });
 		node.connect().sendSigned(216_091, ANN, { msg_originator: 1 });
 		node.load();
@@ -173,6 +179,7 @@ describe("the credit", () => {
 	])("waits 2 s for a signed copy of %s", ([, options, prepare, fields, waits]) => {
 		const { node } = knowing13(options);
 		node.pass(500);
+
 		const bob = node.connect();
 		prepare(bob);
 		bob.send("PRIME", 13, fields);
@@ -185,11 +192,14 @@ describe("the credit", () => {
 		node.clear();
 		bob.send("PRIME", 13, { msg_originator: 7001 });
 		expect(node.of("message-received")).toHaveLength(1);
+
 		times(33, (index) => bob.send("PRIME", 13, { msg_originator: 6900 + index }));
 		expect(largest(node)).toEqual([13, 6932]);
+
 		node.now += 2 * SECOND;
 		ann.send("PRIME", 13);
 		expect(largest(node)).toEqual([13, ann.id]);
+
 		node.connect().sendSigned(13, BOB, { msg_originator: 8000 });
 		expect(largest(node)).toEqual([13, 8000]);
 	});
@@ -202,8 +212,10 @@ describe("the credit", () => {
 		node.carrier.sendSigned(openFrom(80_000_000, 1)[0]!, keyOf("eve"), { msg_originator: 7002 });
 		node.trusted("witness").publish([216_091, "C", BOB]);
 		expect(largest(node)).toEqual([216_091, 7000]);
+
 		node.jump(30 * SECOND);
 		expect(largest(node)).toEqual([216_091, 7001]);
+
 		node.feed({ type: "reset" });
 		node.connect().send("PRIME", 216_091, { msg_originator: 7003 });
 		node.jump(30 * SECOND);
@@ -222,6 +234,7 @@ describe("a solo search", () => {
 		const node = searching({});
 		times(3, () => node.finish());
 		node.connect().send("PRIME", 216_091);
+
 		const after = (options: Options): unknown => {
 			node.restart(options);
 			node.pass(0);
@@ -247,6 +260,7 @@ describe("a solo search", () => {
 		const node = searching({ from, to });
 		const ann = node.connect();
 		ann.send("PRIME", 216_091);
+
 		node.clear();
 		node.finish(from);
 		expect(primesAt(ann)).toEqual([]);
@@ -296,6 +310,7 @@ it("a shared search announces out-of-order primes", () => {
 it("a confirmed prime is not tested again", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
 	node.carrier.send("PRIME", 216_091);
+
 	node.author("ann").publish(ll(9_689));
 	node.finish(9_689);
 	node.carrier.send("PRIME", 9_689);
@@ -329,6 +344,7 @@ describe("gossip", () => {
 		const bob = node.connect();
 		ann.send("PRIME", 2);
 		bob.send("PRIME", 13, { msg_originator: 7001 });
+
 		node.random = () => 0;
 		node.pass(SECOND - 1);
 		node.clear();
@@ -342,7 +358,11 @@ describe("gossip", () => {
 		const peers = times(18, () => node.connect());
 		peers[0]!.send("PRIME", 13);
 		verdict(node, 13);
-		for (const peer of peers) for (const data of peer === peers[0] ? [13] : [2, 13]) peer.send("PRIME", data);
+
+		for (const peer of peers) {
+			for (const data of peer === peers[0] ? [13] : [2, 13]) peer.send("PRIME", data);
+		}
+
 		node.connect().close();
 		const greetings = times(8, () => primesAt(node.connect()).map(String));
 		for (const greeting of greetings) {
@@ -350,6 +370,7 @@ describe("gossip", () => {
 			expect(greeting).toHaveLength(2 + 16);
 			expect(new Set(greeting.slice(2)).size).toBe(16);
 		}
+
 		const introduced = new Set(greetings.flatMap((greeting) => greeting.slice(2)));
 		expect(introduced).toEqual(new Set(["13,6001", ...peers.slice(1).map(({ id }) => `2,${id}`)]));
 	});
@@ -388,6 +409,7 @@ describe("gossip", () => {
 			[2, 5000],
 			[2, ann.id],
 		]);
+
 		const eve = node.open();
 		eve.sendLine(JSON.stringify({ ...hello, msg_forwarder: eve.id }));
 		expect(primesAt(eve)).toEqual([
@@ -401,6 +423,7 @@ describe("gossip", () => {
 		const [ann, bob] = [node.connect(), node.connect()];
 		ann.send("PRIME", 216_091);
 		bob.sendSigned(2, BOB);
+
 		const dan = node.connect();
 		node.clear();
 		dan.proveKey();
@@ -416,9 +439,11 @@ describe("gossip", () => {
 	] as const)("introduces a peer from %i ms ago to a new one %i times", ([ms, count]) => {
 		const node = new ScriptedNode(PLAIN);
 		node.pass(61 * SECOND - ms);
+
 		const ann = node.connect();
 		ann.send("PRIME", 2);
 		node.pass(ms - 1);
+
 		const bob = node.connect();
 		bob.send("PRIME", 2);
 		node.clear();
@@ -442,6 +467,7 @@ describe("gossip", () => {
 it("remembers tested primes after a reset", () => {
 	const node = new ScriptedNode({ search: "alone", from: 13, secondsPerTest });
 	node.pass(0);
+
 	node.connect().send("PRIME", 216_091);
 	node.finish(13);
 	node.feed({ type: "reset" });

@@ -20,11 +20,13 @@ it.for([
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
 	node.delayed.add("verify-leases");
+
 	for (const allowed of [burst, 1]) {
 		node.clear();
 		times(allowed + 1, () => peer.send(type, data));
 		expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
 		expect(node.of("fault")).toEqual([]);
+
 		if (effect !== null) expect(node.of(effect)).toHaveLength(allowed);
 		node.now += (1.5 * SECOND) / perSecond;
 	}
@@ -51,10 +53,12 @@ it("queues at most 256 signature checks", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
 	const send = (): object => peer.send("PRIME", 2, { msg_originator_key: KEY, msg_originator_sig: SIG });
+
 	node.delayed.add("verify");
 	times(257, send);
 	expect(node.of("verify")).toHaveLength(256);
 	expect(node.of("dropped")).toHaveLength(1);
+
 	node.release();
 	send();
 	expect(node.of("verify")).toHaveLength(257);
@@ -75,6 +79,7 @@ it("tolerates unreadable messages from newer peers", () => {
 	expect(node.events("unknown-type")).toHaveLength(100);
 	expect(node.of("dropped")).toHaveLength(1);
 	expect(node.of("fault")).toEqual([]);
+
 	peer.send("PRIME", "new");
 	peer.send("WANT", "new", { msg_forwarder: 1, msg_originator: 1 });
 	expect(node.of("fault").map(({ fault }) => fault.code)).toEqual(["bad-field", "bad-field"]);
@@ -83,6 +88,7 @@ it("tolerates unreadable messages from newer peers", () => {
 it("takes the peer's version from HAVE", () => {
 	const node = new ScriptedNode();
 	node.pass(0);
+
 	const peer = node.connect();
 	peer.send("WANT", [[KEY, 1, 1]]);
 	peer.have();

@@ -7,6 +7,7 @@ function copiesSent(ttl: number, options: Options = {}): Record<string, number> 
 	const node = new ScriptedNode({ workers: 0, secondsPerTest: 1_000, ...options });
 	const peers = { sender: node.partner(), withKey: node.partner(), plain: node.connect() };
 	peers.sender.proveKey();
+
 	peers.withKey.proveKey();
 	node.pass(3 * SECOND);
 	node.clear();
@@ -32,6 +33,7 @@ it("spreads each larger prime and each better finder, but not to that finder", (
 	const [sender, other] = [node.partner(), node.partner()];
 	other.proveKey();
 	node.pass(3 * SECOND);
+
 	const spread = (data: number, msg_originator: number, ttl = 0) => {
 		node.clear();
 		sender.send("PRIME", data, { msg_originator, ttl });
@@ -51,10 +53,12 @@ it.for([true, false])(
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.connect();
 		const hello = { data: 2, ttl: 0, msg_originator_addr: "198.51.100.1:5000" };
+
 		if (!isAwake) node.feed({ type: "sleep" });
 		node.clear();
 		node.feed({ type: "address-changed", address: hello.msg_originator_addr });
 		expect(peer.got("PRIME")).toMatchObject(isAwake ? [hello] : []);
+
 		node.feed({ type: "wake-up" });
 		expect(node.connect().got("PRIME")).toMatchObject([hello]);
 	},

@@ -110,6 +110,7 @@ describe.each(globSync("*", { cwd: RELEASES }))("a peer running %s", (release) =
 			sig: lease.sig,
 		} satisfies Batch;
 		for (const line of senders[0]!) node.receive(line);
+
 		const sent = {
 			LEASE: node.send({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),
 			WANT: node.send({

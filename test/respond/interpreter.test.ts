@@ -23,7 +23,9 @@ it("each node draws its own random numbers", async () => {
 
 it("Python has the machine's time zone, not the snapshot's", async () => {
 	vi.stubEnv("TZ", "Europe/Berlin");
-	onTestFinished(() => void vi.unstubAllEnvs());
+	onTestFinished(() => {
+		vi.unstubAllEnvs();
+	});
 	const zone = (await startInterpreter(() => {})).runPython(`import time
 str([time.timezone, time.altzone, time.daylight, time.tzname, time.strftime("%H %Z", time.localtime(0))])`);
 	expect(zone).toBe("[-3600, -7200, 1, ('UTC+0100', 'UTC+0200'), '01 UTC+0100']");

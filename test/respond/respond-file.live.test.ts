@@ -75,6 +75,7 @@ it("a function in Python can use the names of the original Python exercise, and 
 	const respond = guarded(await readRespond(file), file, (problem) => problems.push(problem));
 	expect(respond(state, prime)).toEqual([]);
 	expect(problems).toEqual([{ at: `${file}:3`, reason: "KeyError: 13" }]);
+
 	const solution = await readRespond(fileURLToPath(new URL("../teaching/judge/solutions/respond.py", import.meta.url)));
 	const copy = { ...prime, msg_forwarder: 5_001, ttl: 1 };
 	expect(solution({ ...state, peers: [5_002, 5_004] }, prime)).toEqual([
@@ -231,6 +232,7 @@ const PYTHON_HEAD = "def respond(msg_type, msg_id, msg_forwarder, msg_originator
 it("RESPOND.PY is Python, and its endless loop is stopped at its line while other messages are answered", async () => {
 	const file = write("RESPOND.PY", `${PYTHON_HEAD}\twhile ttl == 0: pass\n\tupdate_last_heard_from(msg_forwarder)\n`);
 	const problems: object[] = [];
+
 	const unguarded = await readRespond(file);
 	const respond = guarded(unguarded, file, (problem) => problems.push(problem), 10);
 	guarded(unguarded, file, () => {})(state, prime);
@@ -245,6 +247,7 @@ it("after a loop that Python cannot interrupt, the corrected file works", { tags
 	const respond = guarded(await readRespond(file), file, ({ reason }) => reasons.push(reason), 1_000);
 	for (let count = 0; count < 30; count++) expect(respond(state, ping)).toEqual([]);
 	expect(reasons).toEqual([expect.stringContaining("timed out"), expect.stringContaining("Python has stopped")]);
+
 	write("stuck.py", `${PYTHON_HEAD}\tupdate_last_heard_from(msg_forwarder)\n`);
 	expect(guarded(await readRespond(file), file, () => {})(state, ping)).toEqual([{ do: "hear", peer: 5_002 }]);
 });
@@ -264,8 +267,19 @@ it("a node that restarts continues with the latest version", async () => {
 	const first = await readRespond(file);
 	const events: string[] = [];
 	let isStopping = false;
-	const start = () => withReloading(first, file, { write: (name) => void events.push(name) }, () => isStopping);
+	const start = () =>
+		withReloading(
+			first,
+			file,
+			{
+				write: (name) => {
+					events.push(name);
+				},
+			},
+			() => isStopping,
+		);
 	start();
+
 	// The watcher notices only changes after its first look at the file.
 	const saveAndCheck = (): string[] => {
 		write("versions.mjs", 'export default () => [{ do: "remember" }];');
@@ -279,6 +293,7 @@ it("a node that restarts continues with the latest version", async () => {
 it("the error of a failed load disappears, even if the next load follows immediately", () => {
 	const output = new UserOutput();
 	output.add("SyntaxError", true, null);
+
 	const lastOld = output.sequence;
 	output.add("loading", false, null);
 	output.discardOldVersion(lastOld);
@@ -288,9 +303,20 @@ it("the error of a failed load disappears, even if the next load follows immedia
 it("a file that an editor has emptied, but not yet written, causes no error", async () => {
 	const file = write("saving.py", `${PYTHON_HEAD}\tpass\n`);
 	const events: string[] = [];
-	const respond = withReloading(await readRespond(file), file, { write: (name) => void events.push(name) }, () => true);
+	const respond = withReloading(
+		await readRespond(file),
+		file,
+		{
+			write: (name) => {
+				events.push(name);
+			},
+		},
+		() => true,
+	);
+
 	write("saving.py", "");
 	expect(respond.isReloading!()).toBe(true);
+
 	await new Promise(setImmediate);
 	write("saving.py", `${PYTHON_HEAD}\tpass\n`);
 	await expect.poll(() => events).toEqual(["respond-reloaded"]);

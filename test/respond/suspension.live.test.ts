@@ -32,10 +32,12 @@ test.concurrent.for(Object.entries(FILES))(
 		const folder = bed.folder();
 		const [file, marker] = [join(folder, name), join(folder, "in-call")];
 		writeFileSync(file, code.replaceAll("MARKER", JSON.stringify(marker)));
+
 		const node = await bed.node(["--respond", file, "--stale-after", "600"]);
 		const peer = await PlainPeer.dial(node.port, 70_009);
 		peer.send("PING");
 		await until("the call has begun", () => existsSync(marker));
+
 		const resume = await suspend(node.pid);
 		await sleep(SUSPENDED_MS);
 		resume();

@@ -25,8 +25,11 @@ class Driver {
 				expect(this.running.has(output.exponent)).toBe(false);
 				this.running.add(output.exponent);
 				this.started.push(output.exponent);
-			} else if (output.type === "cancel") expect(this.running.delete(output.exponent)).toBe(true);
-			else this.ended.push(output);
+			} else if (output.type === "cancel") {
+				expect(this.running.delete(output.exponent)).toBe(true);
+			} else {
+				this.ended.push(output);
+			}
 		}
 	}
 
@@ -65,10 +68,12 @@ describe("the search of one node", () => {
 	it("reports a prime only when all smaller exponents are done, and then cancels the other tests", () => {
 		const driver = new Driver(3);
 		driver.feed({ type: "search", above: 61 });
+
 		const [first, second, third] = driver.started as [number, number, number];
 		driver.tested(third, true);
 		driver.tested(second, true);
 		expect(driver.ended).toEqual([]);
+
 		driver.tested(first, false);
 		expect(driver.ended).toEqual([{ type: "found", exponent: second }]);
 		expect(driver.running.size).toBe(0);
@@ -77,11 +82,13 @@ describe("the search of one node", () => {
 	it("always runs the given number of tests", () => {
 		const driver = new Driver(4);
 		driver.feed({ type: "search", above: 1_000 });
+
 		for (let step = 0; step < 30; step++) {
 			expect(driver.running.size).toBe(4);
 			driver.tested([...driver.running][0]!, false);
 		}
 		expect(driver.started.length).toBe(34);
+
 		driver.feed({ type: "stop-search" });
 		expect(driver.running.size).toBe(0);
 		expect(driver.search.above).toBeNull();
@@ -91,11 +98,13 @@ describe("the search of one node", () => {
 	it("keeps the tests above the new bound when it is moved up", () => {
 		const driver = new Driver(4);
 		driver.feed({ type: "search", above: 1_000 });
+
 		const [first, second, third, fourth] = driver.started as [number, number, number, number];
 		times(2, () => driver.feed({ type: "search", above: second }));
 		expect(driver.running.has(first)).toBe(false);
 		expect(driver.started.filter((exponent) => exponent === third || exponent === fourth)).toHaveLength(2);
 		expect([...driver.running].slice(0, 2)).toEqual([third, fourth]);
+
 		driver.feed({ type: "search", above: 10 });
 		expect(Math.min(...driver.running)).toBe(13);
 	});
@@ -107,6 +116,7 @@ describe("the search of one node", () => {
 		driver.tested(9_941, true);
 		expect(driver.search.handle({ type: "prime-claimed", exponent: driver.started[0]! })).toEqual([]);
 		expect(driver.ended).toEqual([]);
+
 		driver.feed({ type: "test-failed", exponent: driver.started[1]! });
 		driver.tested(driver.started[0]!, true);
 		expect(driver.ended).toEqual([{ type: "search-ended", above: 61 }]);
@@ -117,6 +127,7 @@ describe("the search of one node", () => {
 		const driver = new Driver(3);
 		driver.feed({ type: "search", above: 100 });
 		expect(driver.started).toEqual([101, 103, 107]);
+
 		driver.tested(103, false);
 		driver.tested(107, true);
 		driver.feed({ type: "stop-search" });
@@ -137,13 +148,16 @@ describe("the search of one node", () => {
 	it("reports how far it has come, and repeats nothing if it is moved there and back", () => {
 		const search = new SoloSearch({ from: 101, to: null, testsAtOnce: 1 });
 		expect(search.passedUpTo).toBe(100);
+
 		search.handle({ type: "search", above: 102 });
 		expect(search.passedUpTo).toBe(102);
 		expect(search.hasPassed(100)).toBe(false);
 		expect(search.hasPassed(101)).toBe(true);
 		expect(search.hasPassed(103)).toBe(false);
+
 		search.handle({ type: "tested", exponent: 103, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
 		expect(search.passedUpTo).toBe(103);
+
 		search.handle({ type: "search", above: 103 });
 		expect(search.handle({ type: "search", above: 102 }).at(-1)).toEqual({ type: "test", exponent: 107 });
 	});
@@ -152,6 +166,7 @@ describe("the search of one node", () => {
 		const driver = new Driver(4);
 		driver.feed({ type: "search", above: LARGEST_EXPONENT - 500 });
 		expect(driver.runToEnd()).toEqual({ type: "search-ended", above: LARGEST_EXPONENT - 500 });
+
 		const final = driver.started.at(-1);
 		const again = new Driver(4);
 		again.feed({ type: "search", above: LARGEST_EXPONENT - 500 });
@@ -190,8 +205,13 @@ it.for(["a failure", "Sleep"])("a node that searches alone does not repeat finis
 	const node = new ScriptedNode({ search: "alone", generateEveryMs: 10_000 });
 	node.msUntil(() => node.tests.length > 0);
 	const finished = times(100, () => node.finish());
-	if (cause === "Sleep") for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
-	else node.fail();
+
+	if (cause === "Sleep") {
+		for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
+	} else {
+		node.fail();
+	}
+
 	node.msUntil(() => node.tests.length > 0);
 	expect(node.tests[0]).toBeGreaterThan(finished.at(-1));
 });
@@ -203,6 +223,7 @@ it("a search above a range that is done starts no test, and ends one that runs b
 	driver.feed({ type: "search", above: 100 });
 	expect(driver.started).toEqual([101]);
 	expect(driver.ended).toHaveLength(1);
+
 	for (const above of [61, 100]) driver.feed({ type: "search", above });
 	expect(driver.running.has(driver.started[1]!)).toBe(false);
 });

@@ -14,10 +14,12 @@ describe("blocks", () => {
 	it("cover all exponents without gaps or overlaps", { tags: "long" }, () => {
 		let block = blockOf(0);
 		expect(block.start).toBe(0);
+
 		while (block.end < 300_000) {
 			const { start, end } = block;
 			const ofEach = Array.from({ length: end - start }, (_, index) => blockOf(start + index));
 			expect(ofEach.every((each) => each.start === start && each.end === end)).toBe(true);
+
 			const next = blockOf(block.end);
 			expect(next.start).toBe(block.end);
 			expect(next.end).toBeGreaterThan(next.start);

@@ -10,7 +10,9 @@ import {
 
 function isPrimeByDivision(n: number): boolean {
 	if (n < 2) return false;
-	for (let divisor = 2; divisor * divisor <= n; divisor++) if (n % divisor === 0) return false;
+	for (let divisor = 2; divisor * divisor <= n; divisor++) {
+		if (n % divisor === 0) return false;
+	}
 	return true;
 }
 
@@ -18,6 +20,7 @@ function isPrimeByDivision(n: number): boolean {
 function isMersenne(exponent: number): boolean {
 	if (exponent === 2) return true;
 	if (!isPrimeByDivision(exponent)) return false;
+
 	const modulus = 2n ** BigInt(exponent) - 1n;
 	let residue = 4n;
 	for (let step = 0; step < exponent - 2; step++) residue = (residue * residue - 2n) % modulus;

@@ -11,8 +11,12 @@ export function primesBetween(from: number, to: number): number[] {
 		const first = Math.max(divisor * divisor, Math.ceil(start / divisor) * divisor);
 		for (let multiple = first; multiple < to; multiple += divisor) isComposite[multiple - start] = 1;
 	}
+
 	const primes: number[] = [];
-	for (const [offset, composite] of isComposite.entries()) if (composite === 0) primes.push(start + offset);
+	for (const [offset, composite] of isComposite.entries()) {
+		if (composite === 0) primes.push(start + offset);
+	}
+
 	return primes;
 }
 

@@ -14,12 +14,16 @@ import {
 } from "../../src/search/exponents.ts";
 
 function hasFactorByBigInt(p: number): boolean {
-	for (let k = 1; k <= 40; k++) if (dividesMersenne(p, String(2n * BigInt(k) * BigInt(p) + 1n))) return true;
+	for (let k = 1; k <= 40; k++) {
+		if (dividesMersenne(p, String(2n * BigInt(k) * BigInt(p) + 1n))) return true;
+	}
 	return false;
 }
 
 it("finds the same small factors as a computation with BigInt", async () => {
-	for (let p = 2; p < 3_000; p++) if (isPrime(p)) expect(hasSmallFactor(p), String(p)).toBe(hasFactorByBigInt(p));
+	for (let p = 2; p < 3_000; p++) {
+		if (isPrime(p)) expect(hasSmallFactor(p), String(p)).toBe(hasFactorByBigInt(p));
+	}
 	const exponents = fc.oneof(
 		fc.integer({ min: 3, max: 100_000 }),
 		fc.integer({ min: 3, max: LARGEST_EXPONENT + 1_000_000 }),
@@ -35,7 +39,9 @@ it("finds the same small factors as a computation with BigInt", async () => {
 });
 
 function isPrimeByDivision(n: number): boolean {
-	for (let divisor = 2; divisor * divisor <= n; divisor++) if (n % divisor === 0) return false;
+	for (let divisor = 2; divisor * divisor <= n; divisor++) {
+		if (n % divisor === 0) return false;
+	}
 	return true;
 }
 

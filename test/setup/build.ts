@@ -10,6 +10,7 @@ export function setup(project: TestProject): void {
 		const files = paths.map((path) => relative(root, path).replaceAll("\\", "/"));
 		const folders = foldersToBuild(root, files);
 		if (folders?.length === 0) return;
+
 		const only = folders === null ? [] : [`--only=${folders.join()}`];
 		const { status } = spawnSync(process.execPath, ["src/build/setup.js", ...only], { cwd: root, stdio: "inherit" });
 		// The build has printed its error. In watch mode, the next save tries again.

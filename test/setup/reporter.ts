@@ -21,18 +21,23 @@ export default class Reporter extends DefaultReporter {
 		super.onTestCaseResult(test);
 		const { state, errors } = test.result();
 		if (state !== "failed" || this.isTTY) return;
+
 		this.log(`FAILED ${test.module.relativeModuleId} > ${test.fullName}`);
 		for (const { stack, message, cause, diff } of errors) {
 			const texts = [stack ?? message, cause?.message, diff];
-			for (const text of texts) if (text) this.log(text.slice(0, MAX_PREVIEW_LENGTH));
+			for (const text of texts) {
+				if (text) this.log(text.slice(0, MAX_PREVIEW_LENGTH));
+			}
 		}
 	}
 
 	override onTestRunEnd(...[modules, errors, outcome]: Parameters<DefaultReporter["onTestRunEnd"]>): void {
 		super.onTestRunEnd(modules, errors, outcome);
 		if (outcome === "interrupted") return;
+
 		this.#printSkips(modules.flatMap((module) => [...module.children.allTests("skipped")]));
 		if (outcome === "passed") this.#failIfNoneRan(modules.flatMap((module) => [...module.children.allTests()]));
+
 		const { GIMPS_SEED } = process.env;
 		if (outcome === "failed") {
 			this.log(`Seed: ${GIMPS_SEED === undefined ? `${SEED}, the default` : `GIMPS_SEED=${SEED}`}`);

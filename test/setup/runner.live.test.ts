@@ -26,6 +26,7 @@ test.for([
 				if (out.includes("all")) resolve(writeFileSync("result.json", JSON.stringify([folder, out.match(/\\d+/g)])));
 			});
 		}));`;
+
 	const bystander = bed.run([], { program: ["cat"], hasStdin: true });
 	const [folder, writers] = await runVitest(bed, source);
 	expect(writers.map(Number).map(isAlive)).toEqual(Array(10).fill(false));
@@ -55,10 +56,13 @@ test("--sequence.shuffle changes the order of tests, unless they share a beforeA
 async function runVitest(bed: TestBed, source: string, more: readonly string[] = []) {
 	const cwd = bed.folder();
 	writeFileSync(join(cwd, "a.test.js"), source);
+
 	const config = { test: { globals: true, testTimeout: 0, runner: `${ROOT}test/setup/runner.ts` } };
 	writeFileSync(join(cwd, "vitest.config.mjs"), `export default ${JSON.stringify(config)};`);
+
 	const program = [process.execPath, `${ROOT}node_modules/vitest/vitest.mjs`] as const;
 	const vitest = bed.run(["run", ...more], { cwd, program });
 	expect((await vitest.ended).code, vitest.stderr).toBe(0);
+
 	return JSON.parse(readFileSync(join(cwd, "result.json"), "utf8"));
 }

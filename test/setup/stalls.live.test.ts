@@ -10,11 +10,15 @@ test("freeze processes for a while, and leave none frozen at the end", async ({ 
 	skip(process.getuid?.() !== 0 || cgroupOf(process.pid) === undefined, "needs root and cgroup2");
 	skip(process.env["GIMPS_STALLS"] === "1", "GIMPS_STALLS is already set");
 	expect(setup()).toBeUndefined();
+
 	const cats = Array.from({ length: 10 }, () => bed.run([], { program: ["cat"], hasStdin: true }));
 	const home = cgroupOf(process.pid);
 	const stalled = () => cats.find(({ pid }) => cgroupOf(pid) !== home);
 	vi.stubEnv("GIMPS_STALLS", "1");
-	onTestFinished(() => void vi.unstubAllEnvs());
+	onTestFinished(() => {
+		vi.unstubAllEnvs();
+	});
+
 	const end = setup()!;
 	let group = "";
 	try {
@@ -26,6 +30,7 @@ test("freeze processes for a while, and leave none frozen at the end", async ({ 
 	} finally {
 		end();
 	}
+
 	expect(stalled()).toBeUndefined();
 	expect(existsSync(group)).toBe(false);
 });

@@ -23,33 +23,41 @@ function afterRestore() {
 	const [hub, stalePeer, member] = network.daemons as [SimulatedDaemon, SimulatedDaemon, SimulatedDaemon];
 	for (const daemon of [hub, stalePeer]) daemon.options = { ...daemon.options, workers: 0 };
 	member.options = { ...member.options, peers: [hub, stalePeer].map(({ port }) => `127.0.0.1:${port}`) };
+
 	const tested: number[] = [];
 	member.onTested = (exponent) => tested.push(exponent);
+
 	const search = (range: typeof FIRST): void => {
 		member.options = { ...member.options, ...range };
 		member.up();
 		network.runUntilResolved(600_000, [member]);
 		network.run(10_000);
 	};
+
 	hub.up();
 	stalePeer.up();
 	search(FIRST);
 	stalePeer.stop();
 	member.stop();
+
 	const restore = member.backUp();
 	search(SECOND);
 	member.stop();
+
 	const datedResults = (): string[] =>
 		hub.database
 			.batchesOf(member.key)
 			.flatMap((batch) => recordsOf(batch).map(({ exponent }) => `${exponent} at ${batch.time}`));
+
 	const shown = datedResults();
 	restore();
+
 	const expectNothingLost = (): void => {
 		network.run(90_000);
 		expect(published(hub, member)).toEqual(tested.toSorted((a, b) => a - b));
 		expect(tested.filter((exponent) => !hub.core.isResolved(exponent))).toEqual([]);
 		expect(datedResults()).toEqual(expect.arrayContaining(shown));
+
 		const batches = hub.database.batchesOf(member.key);
 		const residues = batches.flatMap(recordsOf).filter(({ kind }) => kind === "PRP");
 		expect(batches.flatMap(proofsOf)).toHaveLength(residues.length);
@@ -73,6 +81,7 @@ describe("a restored backup loses no result", () => {
 		hub.up();
 		expectNothingLost();
 		expect(member.key).not.toBe(firstKey);
+
 		member.stop();
 		member.up();
 		expectNothingLost();
@@ -93,12 +102,14 @@ describe("a restored backup loses no result", () => {
 		hub.stop();
 		search(THIRD);
 		hub.up();
+
 		let parts = 0;
 		member.onOutput = (output) => {
 			if (output.type === "event" && output.event === "results-republished" && ++parts === 2) member.down(false);
 		};
 		network.run(90_000);
 		expect(member.isUp).toBe(false);
+
 		member.up();
 		expectNothingLost();
 	});
@@ -108,6 +119,7 @@ describe("a restored backup loses no result", () => {
 		hub.withholds = "RESULT";
 		search(THIRD);
 		expect(published(member, member).at(-1)).toBeGreaterThan(THIRD.from);
+
 		hub.stop();
 		hub.withholds = null;
 		hub.up();

@@ -19,7 +19,9 @@ export class Connections extends PlainConnections {
 	 * A process has ended. Its connections break, and the other ends notice at once or not at all.
 	 */
 	drop(host: Host, isNoticed: boolean): void {
-		for (const end of this.ends.values()) if (end.host === host && end.open) this.#break(end, false, isNoticed);
+		for (const end of this.ends.values()) {
+			if (end.host === host && end.open) this.#break(end, false, isNoticed);
+		}
 	}
 
 	/** Breaks one connection. Sometimes only one end notices. */

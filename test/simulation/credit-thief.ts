@@ -54,6 +54,7 @@ export class CreditThief extends HostilePeer {
 	protected act(): void {
 		const blocks = (this.#options.blocks?.(this.#finds) ?? []).toSorted((one, other) => one - other);
 		const lease = { key: this.key, number: this.nextId(), cells: blocks, seconds: MIN_LEASE_SECONDS };
+
 		const largest = Math.max(...this.#finds);
 		for (const link of this.links) {
 			this.send(link, "PING", null);

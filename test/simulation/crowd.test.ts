@@ -20,12 +20,15 @@ test(
 			expect(reachedFromFirst(graph), `seed ${SEED}`).toBeGreaterThanOrEqual(nodes - isolated);
 			expect(Math.max(...graph.map(({ length }) => length))).toBeLessThanOrEqual(DHT_LINKS.max);
 		};
+
 		for (const minutes of [15, 30, 60]) {
 			crowd.clock.runUntil(minutes * MINUTE_MS);
 			expectConnected();
 		}
+
 		// Nodes behind routers try reachable ones first, so few links need a relay.
 		expect(crowd.relayed / (crowd.dials - crowd.failures), `seed ${SEED}`).toBeLessThan(0.02);
+
 		const { dials } = crowd;
 		crowd.cutAll();
 		crowd.clock.runUntil(61 * MINUTE_MS);

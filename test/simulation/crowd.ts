@@ -75,7 +75,9 @@ export class Crowd {
 
 	/** Cuts all links at once, as when a provider fails. */
 	cutAll(): void {
-		for (const member of this.#online) for (const other of member.links) this.#unlink(member, other);
+		for (const member of this.#online) {
+			for (const other of member.links) this.#unlink(member, other);
+		}
 	}
 
 	#join(): void {
@@ -148,6 +150,7 @@ export class Crowd {
 		const [minMs, maxMs] = canConnect() ? LINKED_AFTER_MS : FAILED_AFTER_MS;
 		this.clock.after(this.random.between(minMs, maxMs), () => {
 			if (!member.isOnline) return;
+
 			if (other !== undefined && canConnect()) {
 				if (isRelayed) this.relayed++;
 				this.#link(member, other);
@@ -175,6 +178,7 @@ export class Crowd {
 
 	#unlink(member: Member, other: Member | undefined): void {
 		if (other === undefined || !member.links.has(other)) return;
+
 		const { now } = this.clock;
 		for (const [one, remote] of [[member, other] as const, [other, member] as const]) {
 			one.links.delete(remote);
@@ -195,6 +199,8 @@ export class Crowd {
  */
 export function reachedFromFirst(graph: readonly (readonly number[])[]): number {
 	const seen = new Set([0]);
-	for (const index of seen) for (const other of graph[index]!) seen.add(other);
+	for (const index of seen) {
+		for (const other of graph[index]!) seen.add(other);
+	}
 	return seen.size;
 }

@@ -24,6 +24,7 @@ function createNetwork(seed: number, search: "shared" | "alone" = "shared") {
 		const daemon = new SimulatedDaemon(options, { clock, random, connections });
 		// The constructor takes its port from the id.
 		daemon.options = { ...options, id, advertise: addressOf(port) };
+
 		const node = {
 			port,
 			warnings: 0,
@@ -49,10 +50,12 @@ it.for((["shared", "alone"] as const).flatMap((search) => seeds.map((seed) => ({
 		const hub = start(5_001, 5_001);
 		const first = start(5_002, TWINS_ID, [addressOf(hub.port)]);
 		settle();
+
 		const second = start(5_003, TWINS_ID, [addressOf(hub.port)]);
 		settle();
 		expect(second.addresses()).toMatchObject([{ state: "failed", failure: { cause: "duplicate-id" } }]);
 		expect([hub, first, second].map(({ warnings }) => warnings)).toEqual([1, 0, 1]);
+
 		first.stop();
 		settle();
 		expect(second.addresses()).toMatchObject([{ state: "connected" }]);
@@ -66,9 +69,11 @@ it.for(seeds)("of two configured peers with one id, the rejected one connects wi
 	settle();
 	expect(hub.warnings).toBe(1);
 	expect(twins.map(({ warnings }) => warnings).toSorted((a, b) => a - b)).toEqual([0, 1]);
+
 	const rejected = twins.find(({ warnings }) => warnings > 0)!;
 	const rejectedAddress = () => hub.addresses().find(({ address }) => address === addressOf(rejected.port));
 	expect(rejectedAddress()).toMatchObject({ state: "failed", failure: { cause: "duplicate-id" } });
+
 	rejected.stop();
 	start(rejected.port, TWINS_ID + 1);
 	settle();
@@ -77,16 +82,20 @@ it.for(seeds)("of two configured peers with one id, the rejected one connects wi
 
 it.for(seeds)("two addresses of one node are not taken for a duplicate id (seed %i)", (seed) => {
 	const BOTH_CONNECTED = [{ state: "connected" }, { state: "connected" }];
+
 	// Either end may close the second link, but only a timeout at the dialling end makes that node judge the address.
 	for (let round = 0, hasJudged = false; !hasJudged; round++) {
 		expect(round, "rounds without a timeout at the dialling end").toBeLessThan(50);
+
 		const { start, settle } = createNetwork(50 * seed + round);
 		const peer = start(5_002, 5_002);
 		const node = start(5_001, 5_001, [addressOf(peer.port), `localhost:${peer.port}`]);
+
 		// Look right after the timeout, because a redial could clear a wrong diagnosis.
 		settle(FIRST_MESSAGE_TIMEOUT_MS + 2_000);
 		hasJudged = node.timeouts > 0;
 		expect(node.addresses()).toMatchObject(BOTH_CONNECTED);
+
 		settle();
 		expect(node.addresses()).toMatchObject(BOTH_CONNECTED);
 		expect([node.warnings, peer.warnings]).toEqual([0, 0]);

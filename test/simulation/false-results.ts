@@ -18,11 +18,13 @@ export interface Collusion {
 export function liesPerCaughtKey({ keys, lies, seed }: Collusion): number {
 	const node = new ScriptedNode({ doubleCheck: DOUBLE_CHECK_SHARE, secondsPerTest: TEST_SECONDS });
 	node.random = new SeededRandom(seed).next;
+
 	// Checks of true results give the node room for that many trusted keys.
 	for (const exponent of openFrom(10_000, Math.ceil(keys / 16))) {
 		node.author("honest").publish(ll(exponent));
 		node.learn(exponent);
 	}
+
 	const newKey = (): Author => node.trusted(`colluder ${node.authors.size}`);
 	const colluders = times(keys, newKey);
 	let caught = 0;
@@ -34,10 +36,12 @@ export function liesPerCaughtKey({ keys, lies, seed }: Collusion): number {
 		node.jump(TEST_SECONDS * SECOND);
 		while (node.core.isCheck(node.tests[0]!)) node.finish();
 		node.finish();
+
 		for (const { key } of node.events("key-wrong") as { key: string }[]) {
 			colluders[colluders.findIndex((author) => author.key === key)] = newKey();
 			caught++;
 		}
 	}
+
 	return lies / caught;
 }

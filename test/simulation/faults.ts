@@ -30,8 +30,9 @@ const INJECTORS = {
 	},
 	cut: ({ connections }) => connections.breakOne(),
 	/** Messages from one node to another are lost without notice. */
-	silence: ({ connections, daemon, daemons, random }) =>
-		void connections.silent.add(`${daemon.port}>${random.pick(daemons).port}`),
+	silence: ({ connections, daemon, daemons, random }) => {
+		connections.silent.add(`${daemon.port}>${random.pick(daemons).port}`);
+	},
 	/** Messages between two halves of the network are lost, in one or both directions. */
 	partition: ({ connections, daemons, random }) => {
 		const isBothWays = random.happens(0.5);
@@ -47,7 +48,9 @@ const INJECTORS = {
 	/** Ends all silences and partitions. */
 	mend: ({ connections }) => connections.silent.clear(),
 	/** Changes the maximum latency of new connections, to as much as four seconds. */
-	clog: ({ connections, random }) => void (connections.maxDelayMs = random.pick([5, 50, 1_000, 4_000])),
+	clog: ({ connections, random }) => {
+		connections.maxDelayMs = random.pick([5, 50, 1_000, 4_000]);
+	},
 	/** The process is suspended. */
 	stall: ({ daemon, random }) => daemon.stall(random.between(100, 15_000)),
 	/**
@@ -57,6 +60,7 @@ const INJECTORS = {
 	brink: ({ daemon, connections, clock, random }) => {
 		const linked = daemon.isUp ? [...daemon.node.base.peers.values()].filter(({ isLinked }) => isLinked) : [];
 		if (linked.length === 0) return;
+
 		const { id, lastSeenAt } = random.pick(linked);
 		const direction = `${id}>${daemon.port}`;
 		const staleAt = lastSeenAt + STALE_AFTER_MS - daemon.clockErrorMs;
@@ -71,7 +75,9 @@ const INJECTORS = {
 		if (daemon.isUp && random.happens(0.3)) daemon.feed({ type: "reset" });
 	},
 	/** The disk becomes full, or has free space again. */
-	disk: ({ daemon, random }) => void (daemon.database.isFull = random.happens(0.5)),
+	disk: ({ daemon, random }) => {
+		daemon.database.isFull = random.happens(0.5);
+	},
 	/** The database is lost, as after a disk failure. */
 	damage: ({ daemon, random }) => {
 		if (!random.happens(0.3)) return;

@@ -29,6 +29,7 @@ function expectSearchAndRelinking({
 	network.start(5_000);
 	network.runUntilResolved(600_000);
 	network.run(60_000);
+
 	// If there is less work than nodes, few keys become trusted, and the batches of the others need
 	// not reach every node. A result may then count as double-checked at some nodes only.
 	if (nodes < 50) network.expectSameDatabases();
@@ -37,6 +38,7 @@ function expectSearchAndRelinking({
 	for (const daemon of lost) daemon.down(true);
 	network.run(15_000);
 	expect(Math.min(...linksOfEach())).toBeGreaterThanOrEqual(links);
+
 	for (const daemon of lost) daemon.up();
 	network.run(15_000);
 	expect(Math.min(...linksOfEach())).toBeGreaterThanOrEqual(links);
@@ -60,6 +62,7 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 			daemon.up();
 			network.run(2_000);
 		}
+
 		network.run(60_000);
 		const reached = network.daemons.map((sender) => {
 			const { messageId } = sender.node.base;
@@ -73,6 +76,7 @@ it("in a network of twelve nodes with two links each, a test broadcast reaches a
 					if (isBroadcast && daemon !== sender) receivers.add(daemon.port);
 				};
 			}
+
 			sender.feed({ type: "rumour", ttl: 2 });
 			network.run(1_000);
 			return receivers.size;

@@ -22,14 +22,17 @@ function figuresOf(command: string, output: string): number[] {
 	if (command.includes("crowd")) {
 		return [read(/^lease.*reaches (\S+) %/m), read(/^lease.* (\S+) s;/m), read(/^PRIME.* (\S+) s;/m)];
 	}
+
 	if (command.includes("--hunting")) {
 		const quit = read(/by quitting +(\S+) %/);
 		return [quit, 100 - quit - read(/useful +(\S+) %/), read(/checked +(\S+) %/), read(/(\S+) times each/)];
 	}
+
 	if (command.includes("--colluders")) {
 		const lies = read(/(\S+) false results/);
 		return [lies, lies];
 	}
+
 	return [read(/^useful work +(\S+) %/m)];
 }
 
@@ -42,6 +45,7 @@ test.for(sample)("$script $args", async ({ script, args, text }) => {
 	const figures = figuresOf(`${script} ${args}`, stdout);
 	const bounds = [...text.matchAll(/at (least|most) (\d+(?:\.\d+)?)/gi)];
 	expect(bounds).toHaveLength(figures.length);
+
 	for (const [index, [, side, bound]] of bounds.entries()) {
 		if (side === "least") expect(figures[index], stdout).toBeGreaterThanOrEqual(Number(bound));
 		else expect(figures[index], stdout).toBeLessThanOrEqual(Number(bound));

@@ -61,7 +61,9 @@ export class GarbagePeer extends HostilePeer {
 		if (received.kind !== "message") return;
 		const { message } = received;
 		if (message.msg_type === "HAVE") {
-			for (const [key] of message.data.heads) if (!this.#keys.includes(key)) this.#keys.push(key);
+			for (const [key] of message.data.heads) {
+				if (!this.#keys.includes(key)) this.#keys.push(key);
+			}
 		}
 		if (KINDS.some((kind) => kind === message.msg_type)) {
 			for (let answer = 0; answer < ANSWERS_PER_MESSAGE; answer++) this.#answer(link);
@@ -90,6 +92,7 @@ export class GarbagePeer extends HostilePeer {
 			const lease = { key, number: this.simulation.clock.now + turn, cells: this.#options.blocks, seconds: 3_600 };
 			return [{ ...lease, sig: sign(leaseText(lease)) }];
 		}
+
 		const batch = {
 			key,
 			seq: 1 + (turn % 2),

@@ -35,6 +35,7 @@ export interface Spread {
 export function spread(graph: readonly (readonly number[])[], method: GossipMethod, random: SeededRandom): Spread {
 	const clock = new Clock();
 	const receivedAt = new Map<number, number>();
+
 	/**
 	 * The nodes that sent the message to each node before it forwarded it. It is not sent back to
 	 * them.
@@ -45,9 +46,11 @@ export function spread(graph: readonly (readonly number[])[], method: GossipMeth
 	const receive = (node: number, from: number, hop: number): void => {
 		senders.get(node)?.add(from);
 		if (receivedAt.has(node)) return;
+
 		receivedAt.set(node, clock.now);
 		senders.set(node, new Set([from]));
 		if (hop >= method.hops) return;
+
 		clock.after(from < 0 ? 0 : method.delayMs, () => {
 			const partners = graph[node]!.filter((partner) => !senders.get(node)!.has(partner));
 			for (let count = 0; count < method.fanout && partners.length > 0; count++) {
@@ -57,8 +60,10 @@ export function spread(graph: readonly (readonly number[])[], method: GossipMeth
 			}
 		});
 	};
+
 	receive(0, -1, 0);
 	clock.runUntil(30_000);
+
 	const times = [...receivedAt.values()];
 	const copies = sent / graph.length;
 	return {
@@ -83,6 +88,7 @@ function antiEntropyMs(
 	const targetCount = 0.999 * graph.length;
 	const informed = new Set(receivedAt.keys());
 	if (informed.size >= targetCount) return [...receivedAt.values()][Math.ceil(targetCount) - 1]!;
+
 	const schedule = graph
 		.map((_, node) => ({ node, at: random.next() * everyMs }))
 		.sort((one, other) => one.at - other.at);

@@ -84,51 +84,65 @@ export class Invariants {
 			this.#announced.clear();
 			this.#largest = 2;
 		}
+
 		if (input.type === "start") {
 			for (const prime of input.restored.node.primes) {
 				if (prime.finder === this.#ownId) this.#finds.add(`${prime.exponent} ${prime.message!.msg_id}`);
 				else this.#announced.add(prime.exponent);
 			}
 		}
+
 		if (message?.msg_type === "LEASE") {
 			for (const { key, seconds } of message.data) {
 				this.#leasedUntil.set(key, Math.max(this.#leasedUntil.get(key) ?? 0, now + seconds * 1_000 + LEASE_LAG_MS));
 			}
 		}
+
 		// A lease counts from the check of its signature, which a suspension delays.
 		if (input.type === "leases-verified") {
 			for (const { lease } of this.#core.shared!.scheduler.leases.held()) {
 				if (now > this.#expectedWake + LEASE_LAG_MS) this.#leasedUntil.set(lease.key, now + lease.seconds * 1_000);
 			}
 		}
+
 		this.#evictions.onSuspended(now, this.#suspendedTime(now, input));
 		this.#closingLinks.clear();
-		for (const output of outputs) if (output.type === "close-link") this.#closingLinks.add(output.link);
+
+		for (const output of outputs) {
+			if (output.type === "close-link") this.#closingLinks.add(output.link);
+		}
+
 		let cause = message;
 		for (const output of outputs) {
 			// A signed PRIME is processed when its signature is checked.
 			if (output.type === "message-received") cause = output.message;
 			this.#checkOutput(now, output, cause, input.type === "received" ? input.link : null);
 		}
+
 		this.#checkTimers(now, input);
 		if (input.type === "timer") this.#checkLeases(now);
+
 		const { base, claims } = this.#node;
 		const { largest } = base.primes;
 		const { peers } = base;
 		if (!isKnownMersenne(largest.exponent)) assert.fail(`a false claim became the largest: ${largest.exponent}`);
 		assert(largest.exponent >= this.#largest, "the largest shrank");
+
 		this.#largest = largest.exponent;
 		assert(claims.unverified.length <= MAX_UNVERIFIED_CLAIMS && peers.size <= MAX_PEERS, "a table is too long");
 		if (++this.#steps % 16 === 0) this.#checkLinks();
 	}
 
 	#checkOutput(now: number, output: Output, message: AnyMessage | null, link: number | null): void {
-		if (output.type === "message-received") this.#checkReceived(now, output, link);
-		else if (output.type === "send") this.#checkSent(output.to, output.message, message);
-		else if (output.type === "ban") {
+		if (output.type === "message-received") {
+			this.#checkReceived(now, output, link);
+		} else if (output.type === "send") {
+			this.#checkSent(output.to, output.message, message);
+		} else if (output.type === "ban") {
 			assert(Number(output.host.replace("node", "")) >= FIRST_LIAR, `an honest node is banned: ${output.host}`);
-		} else if (output.type === "close-link") this.#checkClosed(output.link, output.reason);
-		else if (output.type === "event") {
+		} else if (output.type === "close-link") {
+			this.#checkClosed(output.link, output.reason);
+		} else if (output.type === "event") {
 			if (output.event === "prime-found") this.#checkFound(output.facts.exponent, output.facts.msg_id);
 			// On a new link a peer may count from 0 again, so its earlier messages are forgotten.
 			if (output.event === "link-opened") this.#processed.delete(output.facts.peer);
@@ -158,22 +172,28 @@ export class Invariants {
 		link: number | null,
 	): void {
 		assert(this.#node.base.awake, "received a message while asleep");
+
 		// A signed PRIME is processed some time after it arrived, so its sender was not seen just now.
 		if (!isSignedPrime(message)) this.#evictions.onSeen(now, message.msg_forwarder);
 		if (link !== null) this.#peerOfLink.set(link, message.msg_forwarder);
 		if (link !== null) this.#evictions.onBound(link, message.msg_forwarder);
+
 		// After the loss of its database, a node receives its own finds from others.
 		if (message.msg_type === "PRIME" && message.msg_originator === this.#ownId) {
 			this.#finds.add(`${message.data} ${message.msg_id}`);
 		}
+
 		if (duplicate) return;
 		if (message.msg_type === "PRIME") this.#announced.add(message.data);
+
 		if (this.#node.base.peers.get(message.msg_originator)?.lastSeenAt === now) {
 			this.#evictions.onSeen(now, message.msg_originator);
 		}
+
 		// Liars may have used the ids of naive nodes, which count from 0. And an old PRIME with ttl 0
 		// may have been forgotten, but is not forwarded again.
 		if (message.msg_originator >= FIRST_NAIVE || message.ttl === 0) return;
+
 		// A signed message is remembered separately, because copies without the signature may have
 		// arrived before.
 		const name = isSignedPrime(message) ? -message.msg_originator : message.msg_originator;
@@ -187,17 +207,21 @@ export class Invariants {
 		// A node releases its lease as it falls asleep.
 		assert(this.#node.base.awake || this.#asleepSince === null, "sent while asleep");
 		assert(sent.msg_forwarder === this.#ownId);
+
 		const links = to.map(({ link }) => link);
 		for (const link of links) {
 			if (sent.msg_type !== "PONG" && this.#node.links.get(link) === undefined && !this.#closingLinks.has(link)) {
 				assert.fail(`sent on an unknown link: ${sent.msg_type}`);
 			}
 		}
+
 		if (sent.msg_type === "PING" || sent.msg_type === "PONG") assert(links.length === 1 && sent.ttl === 0);
 		if (sent.msg_type !== "PRIME") return this.#checkNotForwarded(sent);
+
 		if (sent.msg_originator === this.#ownId && sent.data !== 2 && !this.#finds.has(`${sent.data} ${sent.msg_id}`)) {
 			assert.fail(`announced a prime that it did not find: ${sent.data} ${sent.msg_id}`);
 		}
+
 		const isForwarded =
 			cause?.msg_type === "PRIME" && cause.msg_id === sent.msg_id && cause.msg_originator === sent.msg_originator;
 		if (!isForwarded) {
@@ -205,11 +229,14 @@ export class Invariants {
 			if (sent.msg_originator !== this.#ownId) assert.equal(sent.ttl, 0);
 			return;
 		}
+
 		const isSentBack = links.length === 1 && sent.ttl === 0 && this.#peerOfLink.get(links[0]!) === cause.msg_forwarder;
 		assert(!isSentBack, "a prime went back to its sender");
+
 		const ttl = Math.min(cause.ttl, Math.max(this.#options.primeTtl, MAX_FORWARDED_TTL)) - 1;
 		assert.deepEqual(unsigned(sent), { ...unsigned(cause), msg_forwarder: this.#ownId, ttl });
 		assert(!isSigned(sent) || sent.msg_originator_sig === cause.msg_originator_sig);
+
 		for (const link of links) {
 			const peer = this.#node.links.get(link)?.peer;
 			assert(peer !== cause.msg_forwarder, "a prime went back to its sender");
@@ -247,16 +274,19 @@ export class Invariants {
 			this.#asleepSince ??= now;
 			this.#suspendedMs += Math.max(0, now - this.#expectedWake);
 		}
+
 		if (input.type === "wake-up" || input.type === "reset") {
 			// The routines start again, each within its period.
 			if (this.#asleepSince !== null) this.#suspendedMs += now - this.#asleepSince + this.#options.timing.evictEveryMs;
 			this.#asleepSince = null;
 		}
+
 		if (input.type === "timer" && now > this.#expectedWake + 1) this.#suspendedMs += now - this.#expectedWake;
 		const timerAt = this.#node.timerAt();
 		if (input.type === "timer" && this.#node.base.awake && timerAt <= now) {
 			assert.fail(`the timer is due at once again: ${timerAt} at ${now}`);
 		}
+
 		if (input.type === "timer" && this.#node.base.awake && now >= this.#nextEvictionCheckAt) {
 			this.#nextEvictionCheckAt = now + this.#options.timing.evictEveryMs;
 			const maxMs = this.#options.timing.staleAfterMs + this.#options.timing.evictEveryMs + LAG_MS + this.#suspendedMs;
@@ -275,6 +305,7 @@ export class Invariants {
 		for (const link of this.#node.links.values()) {
 			if (link.peer !== null) links.set(link.peer, (links.get(link.peer) ?? 0) + 1);
 		}
+
 		for (const [peer, count] of links) {
 			if (count > 2) assert.fail(`${count} links for ${peer}`);
 			if (this.#node.links.linkTo(peer) === undefined || !this.#node.base.peers.has(peer)) {

@@ -28,6 +28,7 @@ export class KeyFlood extends HostilePeer {
 	constructor(options: KeyFloodOptions, simulation: SimulationDependencies) {
 		super(options, simulation);
 		this.#options = options;
+
 		const first = options.first ?? 0;
 		for (let index = first; index < first + options.keys; index++) {
 			const key = keyOf(`flood ${index}`);

@@ -22,12 +22,15 @@ function countTests(isAttacked: boolean): number {
 	});
 	network.start();
 	network.run(2 * MINUTE_MS);
+
 	const victims = network.daemons.map(({ port }) => port);
 	const thief = isAttacked ? new LeaseThief({ port: 6_000, victims }, network) : null;
 	network.run(MINUTE_MS);
+
 	const before = network.tests;
 	network.run(5 * MINUTE_MS);
 	expect(thief?.stolenBlocks ?? Number.POSITIVE_INFINITY).toBeGreaterThan(100);
+
 	return network.tests - before;
 }
 

@@ -36,7 +36,9 @@ export class LeaseThief extends HostilePeer {
 			.filter(({ key }) => !this.#blocks.has(key))
 			.flatMap(({ cells }) => cells.map((block) => this.#steal(block)));
 		const latest = [...new Map(leases.map((lease) => [lease.key, lease])).values()];
-		if (latest.length > 0) for (const link of this.links) this.send(link, "LEASE", latest.slice(0, 64));
+		if (latest.length > 0) {
+			for (const link of this.links) this.send(link, "LEASE", latest.slice(0, 64));
+		}
 	}
 
 	#steal(block: number): SignedLease {
@@ -48,6 +50,7 @@ export class LeaseThief extends HostilePeer {
 		const key = KEYS[heaviest]!;
 		const blocks = [...new Set([...(this.#blocks.get(key) ?? []), block])].slice(-MAX_BLOCKS_PER_KEY);
 		this.#blocks.set(key, blocks);
+
 		const lease = {
 			key,
 			number: this.nextId(),

@@ -70,13 +70,18 @@ export class Liar implements Host {
 
 	#act(): void {
 		if (!this.isUp) return;
+
 		const { random, clock, connections } = this.#simulation;
 		if (this.#links.size < 4) connections.dial(this, `127.0.0.1:${random.pick(this.#victims)}`);
 		if (random.happens(0.0005)) this.#flood(FLOOD_ROUNDS);
+
 		if (this.#links.size > 0) {
 			const link = random.pick([...this.#links]);
-			if (random.happens(0.02)) connections.hangUp(link, "whim");
-			else for (let count = random.happens(0.05) ? 100 : 1; count > 0; count--) connections.send(link, this.#lie());
+			if (random.happens(0.02)) {
+				connections.hangUp(link, "whim");
+			} else {
+				for (let count = random.happens(0.05) ? 100 : 1; count > 0; count--) connections.send(link, this.#lie());
+			}
 		}
 		clock.after(random.between(5, 400), () => this.#act());
 	}

@@ -178,5 +178,7 @@ function replace<Part extends object, GossipMethod extends keyof Part>(
 ): Restore {
 	const original = prototype[method];
 	prototype[method] = make(original);
-	return () => void (prototype[method] = original);
+	return () => {
+		prototype[method] = original;
+	};
 }

@@ -45,10 +45,13 @@ export class NaiveNode implements Host {
 
 	received(link: number, received: Received): void {
 		if (received.kind !== "message" || !this.#links.has(link)) return;
+
 		const { message } = received;
 		this.#links.set(link, message.msg_forwarder);
+
 		const name = `${message.msg_originator}/${message.msg_id}`;
 		if (message.msg_originator === this.port || this.#seen.has(name)) return;
+
 		this.#seen.add(name);
 		if (message.msg_type === "PING") this.#probe(link, "PONG");
 		if (message.msg_type === "PRIME" && message.ttl > 0) this.#forward(message);
@@ -69,7 +72,9 @@ export class NaiveNode implements Host {
 		for (const address of this.#peers) {
 			if (!linked.has(Number(address.slice(address.lastIndexOf(":") + 1)))) connections.dial(this, address);
 		}
-		for (const [link, peer] of this.#links) if (peer !== null) this.#probe(link, "PING");
+		for (const [link, peer] of this.#links) {
+			if (peer !== null) this.#probe(link, "PING");
+		}
 		clock.after(PING_INTERVAL_MS, () => this.#ping());
 	}
 

@@ -40,8 +40,10 @@ describe("a network", () => {
 				for (const daemon of network.daemons) network.clock.after(network.random.between(0, 2_000), () => daemon.up());
 				network.clock.runUntil(32_000);
 				for (const { node } of network.daemons) expect(node.base.peers.linked()).toHaveLength(3);
+
 				for (const daemon of network.daemons) daemon.stopFindingPrimes();
 				network.clock.runUntil(40_000);
+
 				const { exponent } = network.expectAgreement();
 				expect(exponent).toBeGreaterThan(13);
 				expect(isKnownMersenne(exponent)).toBe(true);
@@ -56,6 +58,7 @@ describe("a network", () => {
 				for (const [index, daemon] of order.entries()) network.clock.at(index * 3_600_000, () => daemon.up());
 				network.clock.runUntil(3 * 3_600_000 + 30_000);
 				for (const { node } of network.daemons) expect(node.base.peers.linked()).toHaveLength(3);
+
 				network.clock.runUntil(3 * 3_600_000 + 120_000);
 				expect(network.expectAgreement().exponent).toBe(9_941);
 			});
@@ -67,11 +70,13 @@ describe("a network", () => {
 			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();
 				network.clock.runUntil(40_000);
+
 				const victim = network.random.pick(network.daemons);
 				const others = network.daemons.filter((daemon) => daemon !== victim);
 				victim.down(network.random.happens(0.5));
 				network.clock.runUntil(52_000);
 				for (const { node } of others) expect(node.base.peers.get(victim.port)).toBeUndefined();
+
 				network.clock.runUntil(55_000);
 				victim.up();
 				network.clock.runUntil(60_000);

@@ -50,11 +50,13 @@ export class Network {
 	constructor(options: NetworkOptions) {
 		this.#options = options;
 		this.random = new SeededRandom(options.seed);
+
 		// Half of the seeds simulate nodes on one machine, the others nodes on many machines that
 		// advertise their addresses.
 		this.#isLocal = options.seed % 2 === 0;
 		this.connections = new Connections(this.clock, this.random, this.#isLocal);
 		for (let index = 0; index < options.nodes; index++) this.addNode();
+
 		for (let index = 0; index < (options.naive ?? 0); index++) {
 			const peers = [this.#address(0), this.#address(options.nodes - 1)];
 			this.#naive.push(new NaiveNode(FIRST_NAIVE + index, [...new Set(peers)], this.#simulation));
@@ -68,6 +70,7 @@ export class Network {
 		const index = this.#nodes++;
 		const previous = daemons.slice(-1).map(({ port }) => this.#address(port - FIRST_PORT));
 		const another = index > 1 && !isChain ? [this.#address(random.integer(0, index - 2))] : [];
+
 		const advertise = this.#isLocal ? null : this.#address(index);
 		const daemon = new SimulatedDaemon(
 			{
@@ -108,6 +111,7 @@ export class Network {
 			{ length: this.#options.liars },
 			(_, index) => new Liar(FIRST_LIAR + index, ports, this.#simulation),
 		);
+
 		const end = clock.now + forMs;
 		while (clock.now < end) {
 			clock.runUntil(Math.min(end, clock.now + random.between(100, 6_000)));
@@ -165,6 +169,7 @@ export class Network {
 				}
 			}
 		}
+
 		const contents = new Set(this.daemons.map(({ database }) => database.contents));
 		assert(isForked || contents.size === 1, `databases differ: ${[...contents].join(" | ")}`);
 	}
@@ -181,15 +186,18 @@ export class Network {
 		});
 		assert.equal(new Set(views).size, 1, `no agreement: ${views.join(", ")}`);
 		for (const [pair, count] of this.connections.pairs()) assert.equal(count, 1, `${count} links for ${pair}`);
+
 		for (const { node } of this.daemons) {
 			for (const link of node.links.values()) {
 				assert(link.peer !== null && node.links.linkTo(link.peer) === link, "a link is left over");
 			}
 		}
+
 		for (const [index, { node, port }] of this.daemons.entries()) {
 			const previous = this.daemons[index - 1];
 			if (previous !== undefined) assert(node.base.peers.has(previous.port), `${port} has lost its configured peer`);
 		}
+
 		return this.daemons[0]!.node.base.primes.largest;
 	}
 }

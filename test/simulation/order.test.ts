@@ -11,6 +11,7 @@ it.for(seedsOf(1, 3, 20))("three nodes find no prime after one that is 15 percen
 	const options = { from: 4_096, to: null, secondsPerTest: 0.03, generateEveryMs: 10_000, checksInvariants: false };
 	const network = new SharedNetwork({ ...options, nodes: 3, seed });
 	network.start();
+
 	const found = new Set<number>();
 	while (found.size < PRIMES.length) {
 		network.run(50);
@@ -20,6 +21,7 @@ it.for(seedsOf(1, 3, 20))("three nodes find no prime after one that is 15 percen
 			}
 		}
 	}
+
 	const order = [...found];
 	const late = order.filter((exponent, index) => Math.max(...order.slice(0, index)) > 1.15 * exponent);
 	expect(late, order.join()).toEqual([]);

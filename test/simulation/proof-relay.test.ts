@@ -12,8 +12,10 @@ function club(relayedProofBytes = Infinity) {
 	hub.options = { ...hub.options, workers: 0, relayedProofBytes };
 	prover.up();
 	network.runUntilResolved(600_000, [prover]);
+
 	const proofs = prover.database.batchesOf(prover.key).flatMap(proofsOf);
 	expect(proofs.length).toBeGreaterThan(3);
+
 	return { network, prover, hub, checker, proofs };
 }
 
@@ -23,6 +25,7 @@ describe("a node without workers", () => {
 		hub.up();
 		network.run(20_000);
 		prover.stop();
+
 		const verified = new Set<number>();
 		checker.onOutput = (output) => {
 			if (output.type === "event" && output.event === "proof-verified") verified.add(output.facts.exponent);
@@ -42,10 +45,14 @@ describe("a node without workers", () => {
 		hub.up();
 		network.run(20_000);
 		expect(hub.proofFiles.has(hash)).toBe(false);
+
 		hub.stop();
 		prover.proofFiles.set(hash, file);
+
 		const fetched = new Set<string>();
-		hub.onOutput = (output) => void (output.type === "store-piece" && fetched.add(output.hash));
+		hub.onOutput = (output) => {
+			if (output.type === "store-piece") fetched.add(output.hash);
+		};
 		hub.up();
 		network.run(20_000);
 		expect([...fetched]).toEqual([hash]);
@@ -58,6 +65,7 @@ describe("a node without workers", () => {
 		network.run(5_000);
 		hub.stop();
 		expect(hub.database.standing).toEqual({ known: [], wrong: [], trustsAllKeys: true });
+
 		hub.options = { ...hub.options, workers: 1 };
 		hub.up();
 		hub.stop();

@@ -13,6 +13,7 @@ function expectSameLinks(size: number, links: number): void {
 	const connections = new Connections(clock, random, /* loopback */ true);
 	const topology = Array.from({ length: size }, (_, index) => initialPeers(index, size, links));
 	const expected = topology.flatMap((peers, index) => peers.map((peer) => `${5_001 + peer}-${5_001 + index}`));
+
 	const stored = new Map<number, StoredPeer[]>();
 	for (let run = 1; run <= 3; run++) {
 		const order = [...topology.keys()].map((index) => ({ index, turn: random.next() }));
@@ -32,11 +33,13 @@ function expectSameLinks(size: number, links: number): void {
 				nodes.flatMap(({ port, links: own }) => own.flatMap(({ peer }) => (port < peer! ? `${port}-${peer}` : []))),
 			);
 		};
+
 		// A node briefly connects to each remembered peer to see whether it is back, so only lasting links count.
 		const lasting = linksAfter(23_000).intersection(linksAfter(2_000));
 		const differences = [...lasting.symmetricDifference(new Set(expected))];
 		// The first node has no --peers, so it keeps one link that it dials if it is ever alone.
 		expect(differences.join(), `run ${run}`).toMatch(/^(5001-\d+)?$/);
+
 		for (const node of nodes) stored.set(node.port, node.peersToStore);
 		for (const node of nodes) node.stop();
 		clock.runUntil(clock.now + 1_000);

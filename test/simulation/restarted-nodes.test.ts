@@ -17,16 +17,19 @@ function createPair(seed: number) {
 it.for(seeds)("a killed node continues, and both nodes exit with the same results (seed %i)", (seed) => {
 	const { network, first, second } = createPair(seed);
 	for (const daemon of network.daemons) daemon.options = { ...daemon.options, exitsWhenDone: true };
+
 	const { key } = second;
 	network.start();
 	network.run(network.random.between(10_000, 20_000));
 	expect(second.core.shared!.isFinished).toBe(false);
+
 	second.down(true);
 	network.run(network.random.between(0, 3_000));
 	second.up();
 	network.run(300_000);
 	expect([first.isUp, second.isUp]).toEqual([false, false]);
 	expect(second.key).toBe(key);
+
 	network.expectCorrectResults(network.daemons);
 	network.expectSameDatabases();
 });
@@ -38,6 +41,7 @@ it.for(seeds)("a node without workers gets all results, keeps them, and exits wi
 	watcher.options = { ...watcher.options, workers: 0 };
 	watcher.up();
 	network.runUntilResolved(60_000);
+
 	network.expectCorrectResults([watcher]);
 	watcher.stop();
 	watcher.options = { ...watcher.options, exitsWhenDone: true };

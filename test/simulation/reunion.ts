@@ -33,10 +33,12 @@ export interface Reunion {
 export function simulateReunion(seed: number, maxSize: number): Reunion {
 	const network = new DrawnNetwork(seed, maxSize);
 	for (let round = network.random.integer(1, 3); round > 0; round--) network.partition();
+
 	let reunionMs = 0;
 	for (; !network.isWhole && reunionMs <= MAX_REUNION_MS; reunionMs += SECOND_MS) network.pass(SECOND_MS);
 	if (!network.isWhole) reunionMs = Infinity;
 	network.pass(SETTLE_MS);
+
 	const lateChanges = network.countChanges(REST_MS);
 	const { history, isWhole, excessLinks } = network;
 	return { history: history.join(", "), reunionMs, isWholeAtEnd: isWhole, lateChanges, excessLinks };
@@ -54,12 +56,15 @@ class DrawnNetwork {
 	constructor(seed: number, maxSize: number) {
 		this.random = new SeededRandom(seed);
 		this.#connections = new Connections(this.#clock, this.random, /* loopback */ true);
+
 		const size = Math.round(this.#logUniform(4, maxSize));
 		this.#links = this.random.pick([1, 2, 3, 4, 8, 8]);
+
 		// A seed takes no more than 128 links, and a simulated one does not make room for newcomers.
 		this.#connections.maxLinks = size + 1;
 		this.#seedCount = this.random.integer(1, Math.min(3, size - 3));
 		this.history = [`seed ${seed}: ${size} nodes, ${this.#seedCount} of them seeds, --links ${this.#links}`];
+
 		for (let index = 0; index < size; index++) {
 			this.#start(index);
 			this.pass(this.random.between(0, 200));
@@ -77,9 +82,11 @@ class DrawnNetwork {
 				if (sideOfA !== sideOfB) this.#connections.silent.add(`${FIRST_PORT + a}>${FIRST_PORT + b}`);
 			}
 		}
+
 		const durationMs = this.#logUniform(SECOND_MS, MAX_PARTITION_MS);
 		const endMs = Math.min(durationMs / 2, SIMULATED_END_MS);
 		this.history.push(`split for ${Math.round(durationMs / SECOND_MS)} s`);
+
 		this.pass(endMs);
 		this.#clock.skip(durationMs - 2 * endMs);
 		this.#disturb();
@@ -94,11 +101,13 @@ class DrawnNetwork {
 			node.stop();
 			this.history.push(`seed ${index} retires`);
 		}
+
 		const share = this.random.pick([0, 0, 0.2, 1]);
 		const restarting = this.#liveNodes.filter(() => this.random.happens(share));
 		const stored = restarting.map((node) => node.peersToStore);
 		for (const node of restarting) node.stop();
 		if (restarting.length > 0) this.history.push(`${restarting.length} restart`);
+
 		for (const [position, { port }] of restarting.entries()) {
 			this.pass(this.random.between(0, 200));
 			this.#start(port - FIRST_PORT, stored[position]);

@@ -17,6 +17,7 @@ it.for(CASES)("they have the same ledger, twenty times (%j)", { tags: "long" }, 
 		for (const [index, daemon] of daemons.entries()) {
 			daemon.options = { ...daemon.options, exitsWhenDone: true, peers: [`127.0.0.1:${daemons[1 - index]!.port}`] };
 		}
+
 		network.start(300);
 		network.run(50_000);
 		expect(

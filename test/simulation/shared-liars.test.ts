@@ -40,7 +40,9 @@ class LeaseShare {
 		const sample = (): void => {
 			if (latest.key !== liar.key) latest = { key: liar.key, since: clock.now };
 			const isExposed = liar.core.shared!.mistakes.all.length === 0 || clock.now - latest.since >= EXPOSURE_MS;
-			if (isExposed) for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
+			if (isExposed) {
+				for (const { core } of honest) this.#sample(clock.now, core.shared!, liar.key);
+			}
 			clock.after(5_000, sample);
 		};
 		clock.after(5_000, sample);
@@ -94,7 +96,9 @@ function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST, seeds = SEEDS):
 
 /** Expects that the search takes hardly longer than without a liar. times: one for each seed. */
 function expectLittleSlowdown(seeds: readonly number[], times: readonly number[]): void {
-	for (const seed of seeds) if (!baselineMs.has(seed)) baselineMs.set(seed, runSearch(seed, null).time);
+	for (const seed of seeds) {
+		if (!baselineMs.has(seed)) baselineMs.set(seed, runSearch(seed, null).time);
+	}
 	const sumOf = (all: readonly number[]): number => all.reduce((sum, time) => sum + time, 0);
 	expect(sumOf(times) / sumOf(seeds.map((seed) => baselineMs.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(
 		MAX_SLOWDOWN,
@@ -108,16 +112,20 @@ function runSearch(seed: number, corrupt: Corrupt | null, maxShare = 0): SearchR
 		const liar = network.daemons[HONEST];
 		if (liar !== undefined) corrupt?.(liar, network);
 		const share = liar === undefined ? null : new LeaseShare(network, liar, honest);
+
 		// All nodes start at the same moment, as when one command starts them.
 		network.start(0);
 		const time = network.runUntilResolved(MAX_MS, honest);
 		const held = share?.inLastThird ?? 0;
 		expect(held).toBeLessThanOrEqual(maxShare);
+
 		network.run(5_000);
 		network.expectCorrectResults(honest);
 		network.run(60_000);
+
 		// The honest nodes exit within a minute, whatever the liar sends.
 		expect(honest.map(({ core }) => core.isDone)).toEqual(honest.map(() => true));
+
 		return { network, time, share: held };
 	} catch (error) {
 		throw new Error(`seed ${seed}`, { cause: error });
@@ -176,27 +184,36 @@ describe("one dishonest node among eight honest ones", () => {
 			// Both nodes take new keys once they see the fork.
 			const { key } = one;
 			other.key = key;
+
 			const events: string[] = [];
 			for (const daemon of [one, other]) {
 				daemon.onOutput = (output) => {
 					if (output.type === "event" && output.event === "own-journal-forked") events.push(`${daemon.port}`);
 				};
 			}
+
 			const honest = network.daemons.slice(0, HONEST);
 			other.up();
 			network.run(15_000);
 			other.down(true, false);
-			for (const daemon of network.daemons) if (daemon !== other) daemon.up();
+
+			for (const daemon of network.daemons) {
+				if (daemon !== other) daemon.up();
+			}
+
 			const startedAt = network.clock.now;
 			network.run(15_000);
 			other.up();
+
 			const time = network.runUntilResolved(MAX_MS, honest) - startedAt;
 			network.run(60_000);
 			network.expectCorrectResults(honest);
+
 			for (const { core } of honest) {
 				expect([...core.shared!.journals.forks.keys()], `seed ${seed}`).toEqual([key]);
 			}
 			expect(events, `seed ${seed}`).toHaveLength(2);
+
 			return time;
 		});
 		expectLittleSlowdown(SEEDS, times);

@@ -49,6 +49,7 @@ export class SharedNetwork {
 		this.#options = options;
 		this.random = new SeededRandom(seed);
 		this.connections = new Connections(this.clock, this.random, true);
+
 		const simulation = { clock: this.clock, random: this.random, connections: this.connections };
 		this.daemons = Array.from({ length: nodes }, (_, index) => {
 			const peerIndexes = Array.from({ length: Math.min(degree, index) }, (_each, link) =>
@@ -123,6 +124,7 @@ export class SharedNetwork {
 	/** Expects that these nodes have correct results for each exponent, and know every prime. */
 	expectCorrectResults(daemons: readonly SimulatedDaemon[]): void {
 		const { from, to } = this.#options;
+
 		for (const { port, core } of daemons) {
 			const { knowledge } = core.shared!.evidence;
 			for (const exponent of primesBetween(from, to! + 1)) {
@@ -132,6 +134,7 @@ export class SharedNetwork {
 					: ["tested", "double-checked", "factored", "refuted"];
 				assert(correctStates.includes(state), `${port} has the state ${state} for M${exponent}`);
 				if (state !== "tested" && state !== "double-checked") continue;
+
 				const { trust } = core.shared!.evidence;
 				const trustedRecords = knowledge
 					.records(exponent)

@@ -99,7 +99,9 @@ for (let tenth = 1; tenth <= 10; tenth++) {
 
 const links = daemons.reduce((sum, { openLinks }) => sum + openLinks, 0) / nodes;
 const trustedKeys = daemons.reduce((sum, { core }) => sum + core.shared!.evidence.trust.trustedKeys.length, 0) / nodes;
-const printRow = (name: string, value: string): void => void process.stdout.write(`${name.padEnd(46)} ${value}\n`);
+const printRow = (name: string, value: string): void => {
+	process.stdout.write(`${name.padEnd(46)} ${value}\n`);
+};
 printRow("nodes, virtual minutes, seed", `${nodes}, ${minutes}, ${seed}`);
 printRow("links and trusted keys per node", `${links.toFixed(1)}, ${trustedKeys.toFixed(1)}`);
 printRow("tests, resolved exponents", `${stats.tests}, ${stats.resolved}`);

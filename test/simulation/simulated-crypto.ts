@@ -86,11 +86,13 @@ function fakeDigest(text: string, characters: number): string {
 		one = Math.imul(one ^ text.charCodeAt(index), 0x01000193);
 		other = Math.imul(other ^ text.charCodeAt(index), 0x85ebca6b);
 	}
+
 	let result = "";
 	while (result.length < characters) {
 		one = Math.imul(one ^ (one >>> 15), 0x2c1b3c6d) + 0x6d2b79f5;
 		other = Math.imul(other ^ (other >>> 13), 0xc2b2ae35) ^ one;
 		result += DIGITS[(one ^ (other >>> 7)) & 63];
 	}
+
 	return result;
 }

@@ -160,6 +160,7 @@ export class SimulatedDaemon implements Host {
 	constructor(options: SimulatedDaemonOptions, simulation: SimulationDependencies) {
 		this.port = options.id;
 		this.options = options;
+
 		this.checksInvariants = options.checksInvariants ?? true;
 		this.#simulation = simulation;
 		this.#timer = new Timer(simulation.clock);
@@ -195,6 +196,7 @@ export class SimulatedDaemon implements Host {
 
 	up(): void {
 		if (this.isUp) return;
+
 		const { clock, random, connections } = this.#simulation;
 		this.isUp = true;
 		this.incarnation++;
@@ -203,12 +205,14 @@ export class SimulatedDaemon implements Host {
 		this.#isExiting = false;
 		this.#errorMs = this.clockErrorMs;
 		this.#lastMessageId = Math.max(EPOCH_MS + Math.floor(clock.now), this.#lastMessageId + 1);
+
 		const stored = this.database.state;
 		const retired = whyRetired(stored, this.key);
 		if (retired !== null) {
 			this.formerKeys = retired === "mistaken" ? [] : [...this.formerKeys, this.key];
 			this.#takeNewKey();
 		}
+
 		const options = this.#coreOptions();
 		const { largestTestable, isProving = false, looksUpLongTests = false } = this.options;
 		const secondsPerTest = (exponent: number): number => this.secondsPerTest(exponent);
@@ -227,12 +231,14 @@ export class SimulatedDaemon implements Host {
 		});
 		const core = new OpenCore(parts);
 		this.#core = core;
+
 		const { incarnation } = this;
 		const answer = (input: Input): void => {
 			if (this.incarnation !== incarnation || !this.isUp) return;
 			if (input.type === "tested") this.onTested(input.exponent);
 			this.feed(input);
 		};
+
 		const actualSecondsPerTest = (exponent: number): number => secondsPerTest(exponent) / this.speedup;
 		this.#proofs = new SimulatedProofs({ clock, answer, files: this.proofFiles });
 		this.#engine = new SimulatedEngine(
@@ -247,6 +253,7 @@ export class SimulatedDaemon implements Host {
 		this.#engine.lie = this.lie;
 		this.#crypto = new SimulatedCrypto({ clock, answer, signatureCache: connections.signatureCache });
 		if (!this.#findsPrimes) this.#engine.stopFindingPrimes();
+
 		const invariants = new Invariants(options, core, {
 			unread: this.#unread,
 			isLiar: (peer) => connections.isLiar(peer),
@@ -260,6 +267,7 @@ export class SimulatedDaemon implements Host {
 			if (input.type === "timer") this.#supervise();
 			return outputs;
 		};
+
 		this.#driver = createDriver(
 			{ handle, timerAt: () => core.timerAt() },
 			{
@@ -303,6 +311,7 @@ export class SimulatedDaemon implements Host {
 			generateEveryMs = TIMING.generateEveryMs,
 			configured,
 		} = this.options;
+
 		const { search = "alone", from = 2, to = null, workers = 1, doubleCheck = DOUBLE_CHECK_SHARE } = this.options;
 		const { relayedProofBytes = Infinity } = this.options;
 		const searchOptions = {
@@ -326,6 +335,7 @@ export class SimulatedDaemon implements Host {
 	#supervise(): void {
 		const isKeySpent = this.#core.shared?.needsNewKey === true;
 		if (this.#isExiting || !(isKeySpent || this.#mayExit)) return;
+
 		this.#isExiting = true;
 		const { clock } = this.#simulation;
 		const { incarnation } = this;
@@ -347,7 +357,9 @@ export class SimulatedDaemon implements Host {
 		clock.after(STOPPED_AFTER_MS, () => {
 			if (this.incarnation !== incarnation) return;
 			// As with TCP, what a finished node has sent still arrives.
-			if (this.isUp && this.#isExiting) for (const link of this.#links) connections.hangUp(link, "stopped");
+			if (this.isUp && this.#isExiting) {
+				for (const link of this.#links) connections.hangUp(link, "stopped");
+			}
 			this.down(true, false);
 		});
 	}
@@ -364,6 +376,7 @@ export class SimulatedDaemon implements Host {
 	 */
 	down(isNoticed: boolean, isCrash = true): void {
 		if (!this.isUp) return;
+
 		this.#lastMessageId = this.node.base.messageId;
 		this.isUp = false;
 		this.#timer.cancel();
@@ -462,6 +475,7 @@ export class SimulatedDaemon implements Host {
 				send: ({ to, message }) => {
 					if (message.msg_type === this.withholds) return;
 					this.onSent(message, to.length);
+
 					// An honest node sends only valid messages, so they are parsed only if invariants are
 					// checked.
 					const received = this.checksInvariants
@@ -469,6 +483,7 @@ export class SimulatedDaemon implements Host {
 						: ({ kind: "message", message } as const);
 					for (const { link } of to) connections.send(link, received);
 					if (message.data === null || --this.sendsUntilCrash > 0) return;
+
 					this.sendsUntilCrash = Infinity;
 					this.down(this.#simulation.random.happens(0.5));
 				},
@@ -529,7 +544,10 @@ export class SimulatedDaemon implements Host {
 		const isFirst = (phase === "reading") !== (this.options.readsLate ?? false);
 		const until = this.#stalledUntil + (isFirst ? 0 : SECOND_PHASE_MS);
 		// By then it may have been suspended again.
-		if (clock.now < until) clock.at(until, () => this.#runWaiting(phase));
-		else for (const callback of this.#waiting[phase].splice(0)) callback();
+		if (clock.now < until) {
+			clock.at(until, () => this.#runWaiting(phase));
+		} else {
+			for (const callback of this.#waiting[phase].splice(0)) callback();
+		}
 	}
 }

@@ -33,7 +33,8 @@ class Disk extends DatabaseSync {
 	override exec(sql: string): void {
 		if (sql.endsWith("BEGIN IMMEDIATE")) {
 			this.#wantsSync = sql.includes("synchronous = FULL");
-			return void query(this, "SAVEPOINT write");
+			query(this, "SAVEPOINT write");
+			return;
 		}
 		if (sql !== "COMMIT") return super.exec(sql === "ROLLBACK" ? "ROLLBACK TO write; RELEASE write" : sql);
 		query(this, "RELEASE write");
@@ -110,6 +111,7 @@ export class SimulatedDatabase {
 	write(records: Records, isDurable: boolean, done: Done): void {
 		this.#request((store) => {
 			if (this.isFull) return done(new Error("no space left on device"));
+
 			this.#syncIfDue();
 			store.write([{ ...records, durable: isDurable, batches: (records.batches ?? []).map(toRow) }]);
 			this.#syncAt = store.needsSync ? Math.min(this.#syncAt, this.#clock.now + SYNC_DELAY_MS) : Infinity;

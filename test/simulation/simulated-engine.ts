@@ -102,12 +102,15 @@ export class SimulatedEngine {
 
 	#startWaiting(): void {
 		const { clock, random, saves } = this.#dependencies;
+
 		for (const [exponent, kind] of this.#waiting) {
 			if (this.#running.size >= this.#options.workers) return;
+
 			this.#waiting.delete(exponent);
 			const running = { startedAt: clock.now, savedMs: saves.get(exponent) ?? 0 };
 			this.#running.set(exponent, running);
 			if (exponent > this.#options.largestTestable) continue;
+
 			const seconds = this.#options.secondsPerTest(exponent) * random.between(0.9, 1.1);
 			clock.after(Math.max(0, seconds * 1_000 - running.savedMs), () => this.#end(exponent, running, kind));
 		}
@@ -122,10 +125,13 @@ export class SimulatedEngine {
 
 	#end(exponent: number, running: Running, requestedKind: TestKind | undefined): void {
 		if (this.#running.get(exponent) !== running || !this.#completesTests) return;
+
 		this.#running.delete(exponent);
 		if (this.#dependencies.isFailing()) return this.#fail(exponent);
+
 		this.#dependencies.saves.delete(exponent);
 		this.done++;
+
 		const { random, proofs, answer } = this.#dependencies;
 		const kind = requestedKind ?? (this.#options.isProving ? "PRP" : "LL");
 		const outcome = this.lie?.(exponent, random) ?? outcomeOf(exponent, kind, random);

@@ -54,6 +54,7 @@ export class SimulatedProofs {
 	check(exponent: number, hash: string): void {
 		const { clock, answer } = this.#dependencies;
 		const isIntact = this.#store(hash);
+
 		const file = this.files.get(hash) ?? "";
 		const [, res64 = ""] = file.split("_");
 		const isTrue = file.startsWith(`M${exponent}_`) && res64 === prpResidueOf(exponent);
@@ -86,6 +87,7 @@ export class SimulatedProofs {
 		const { clock, answer } = this.#dependencies;
 		const file = this.#downloads.get(hash) ?? this.files.get(hash) ?? "";
 		if (hashOf(file) !== hash) return false;
+
 		this.#downloads.delete(hash);
 		this.files.set(hash, file);
 		clock.after(0, () => answer(this.listing));

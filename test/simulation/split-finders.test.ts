@@ -16,7 +16,9 @@ it.for([
 	const finders = (): number[][] =>
 		daemons.map(({ core }) => core.primeClaims().map((claim) => core.finderOf(claim)!.id));
 	const allName = (id: number): number[] => primes.map(() => id);
-	for (const one of daemons) for (const other of daemons) connections.silent.add(`${one.port}>${other.port}`);
+	for (const one of daemons) {
+		for (const other of daemons) connections.silent.add(`${one.port}>${other.port}`);
+	}
 	for (const daemon of daemons) daemon.up();
 	clock.runUntil(10 * MINUTE);
 	expect(finders()).toEqual([5_001, 5_002, 5_003].map(allName));
@@ -38,16 +40,20 @@ it("a finder keeps its claim if it restarts before it could sign its statement",
 	const network = new Network({ seed: 2, nodes: 2, liars: 0, isChain: true, largestTestable: 9_700, searchOptions });
 	const { clock, connections, daemons } = network;
 	const first = daemons[0]!;
+
 	for (const daemon of daemons) daemon.up();
 	clock.runUntil(5 * MINUTE);
 	connections.silent.add("5001>5002").add("5002>5001");
+
 	for (const daemon of daemons) {
 		daemon.stop();
 		daemon.options = { ...daemon.options, to: 9_689 };
 		daemon.up();
 	}
+
 	clock.runUntil(5.5 * MINUTE);
 	expect(first.core.unpublishedResults).toMatchObject([{ exponent: 9_689 }]);
+
 	first.stop();
 	first.up();
 	connections.silent.clear();

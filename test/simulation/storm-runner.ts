@@ -33,10 +33,12 @@ export function runStorms(options: StormOptions): void {
 		const plan = planFor(seed, options);
 		const error = failureOf(plan);
 		if (error === null) continue;
+
 		failed++;
 		process.stdout.write(`seed ${seed}: ${error.message}\n${seeds.length === 1 ? `${error.stack}\n` : ""}`);
 		if (plan.mutation === undefined) appendFileSync(FAILED_PLANS_FILE, `${JSON.stringify(shrinkAndReport(plan))}\n`);
 	}
+
 	process.stdout.write(
 		`${seeds.length} storms, ${failed} failed, ${((performance.now() - started) / 1_000).toFixed(1)} s\n`,
 	);

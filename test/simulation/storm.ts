@@ -60,21 +60,28 @@ export function planOf(seed: number): Plan {
 export function runPlan(plan: Plan): void {
 	withMutation(plan.mutation, (daemonOptions, attack) => {
 		if (attack !== undefined) return ATTACKS[attack](plan.seed);
+
 		const { seed, nodes, minutes, liars, naive, isLoss, search, troubles } = plan;
 		const isShared = search === "shared";
 		const searchOptions = { search, from: FROM, to: TO, secondsPerTest: () => SECONDS_PER_TEST, generateEveryMs: 0 };
 		const largestTestable = isShared ? TO : MAX_EXPONENT_ALONE;
 		const options = { seed, nodes, liars, naive, isChain: seed % 4 < 2, largestTestable, daemonOptions };
 		const network = new Network(isShared ? { ...options, searchOptions } : options);
-		for (const daemon of network.daemons) if (network.random.happens(0.8)) daemon.up();
+		for (const daemon of network.daemons) {
+			if (network.random.happens(0.8)) daemon.up();
+		}
+
 		network.injectFaults(minutes * 60_000, troubles);
 		if (isLoss) network.removeLastNode();
 		network.stopFaults();
+
 		const newNode = network.addNode();
 		newNode.up();
 		network.run(JOIN_TIMEOUT_MS);
+
 		const linkedPeers = newNode.node.base.peers.linked();
 		assert(linkedPeers.length > 0, "no node accepted the new one");
+
 		network.recover(RECOVERY_MS);
 		if (isShared) network.expectResolved(FROM, TO);
 		network.expectAgreement();
@@ -104,6 +111,7 @@ export function shrink(plan: Plan): Plan {
 		smallest = candidate;
 		return true;
 	};
+
 	for (const fault of plan.troubles) tryChange({ troubles: smallest.troubles.filter((other) => other !== fault) });
 	while (smallest.liars > 0 && tryChange({ liars: smallest.liars - 1 }));
 	while (smallest.naive > 0 && tryChange({ naive: smallest.naive - 1 }));

@@ -41,9 +41,11 @@ export class NoisyPeers {
 	constructor(ports: readonly number[], slowdown: number) {
 		this.#ports = ports;
 		this.#slowdown = slowdown;
+
 		for (const [index, port] of ports.entries()) {
 			for (const which of [0, 1]) void this.#repeat(() => this.#flood(port, FIRST_ID + 2 * index + which), TICK_MS);
 		}
+
 		void this.#repeat(() => this.#claimFalsePrime(), CLAIM_INTERVAL_MS);
 		void this.#repeat(() => this.#connectBriefly(), SHORT_CONNECTION_INTERVAL_MS);
 		void this.#repeat(() => this.#sendWithoutReading(), STALL_INTERVAL_MS);
@@ -62,6 +64,7 @@ export class NoisyPeers {
 	async #withConnection(port: number, id: number, use: (peer: PlainPeer) => Promise<void>): Promise<void> {
 		const peer = await PlainPeer.dial(port, id, this.#messageId).catch(() => null);
 		if (peer === null) return;
+
 		this.#peers.add(peer);
 		await use(peer);
 		peer.close();
@@ -80,11 +83,9 @@ export class NoisyPeers {
 	}
 
 	#claimFalsePrime(): Promise<void> {
-		return this.#withConnection(
-			this.#nextPort(),
-			FIRST_ID + 50,
-			async (peer) => void peer.send("PRIME", this.#forgedPrime(FALSE_EXPONENTS)),
-		);
+		return this.#withConnection(this.#nextPort(), FIRST_ID + 50, async (peer) => {
+			peer.send("PRIME", this.#forgedPrime(FALSE_EXPONENTS));
+		});
 	}
 
 	#connectBriefly(): Promise<void> {

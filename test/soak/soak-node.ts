@@ -72,6 +72,7 @@ export class SoakNode {
 			descriptors: readdirSync(`/proc/${pid}/fd`).length,
 			threads: readdirSync(`/proc/${pid}/task`).length,
 		};
+
 		const { records } = (await this.#get<NodeState>("/state")).search;
 		const { finds, rumours } = await this.#get<SeenFinds>("/finds");
 		const keptMessages = [...finds, ...rumours].reduce((sum, { messages }) => sum + messages.length, 0);

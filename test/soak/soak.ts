@@ -119,6 +119,7 @@ try {
 			process.stdout.write(`\r${Math.round((end - performance.now()) / 1_000)} s to go, ${kills} kills `);
 		}
 	}
+
 	stop.abort();
 	await Promise.all(churn);
 	for (const node of stableNodes) checkAndReport(node);
@@ -150,14 +151,18 @@ function checkAndReport(node: SoakNode): void {
 	const series = samples.get(node)!;
 	const [earliest, latest] = [series[0]!, series[series.length - 1]!];
 	const records = latest.records - earliest.records;
-	const line = (...texts: readonly string[]): void =>
-		void process.stdout.write(
+
+	const line = (...texts: readonly string[]): void => {
+		process.stdout.write(
 			`${texts.map((text, index) => (index === 0 ? text.padEnd(28) : text.padStart(11))).join("")}\n`,
 		);
+	};
+
 	process.stdout.write(
 		`\nnode ${node.port}: ${series.length} samples, ${records} new records, ${kills} kills of other nodes\n`,
 	);
 	line("", "first", "median", "last", "growth", "allowed", "excess");
+
 	for (const metric of METRICS) {
 		const { name, value, unit = 1, bytesPerRecord = 0, upTo } = metric;
 		const trend = trendOf(series.map((sample) => ({ at: sample.at, value: value(sample) })));
@@ -168,11 +173,13 @@ function checkAndReport(node: SoakNode): void {
 		const excess = excessOf(trend, allowed);
 		const isFlat = excess <= MAX_GROWTH;
 		if (!isFlat) process.exitCode = 1;
+
 		const shown = [value(earliest), trend.median, value(latest), trend.growth, allowed].map((each) =>
 			(each / unit).toFixed(unit === 1 ? 0 : 1),
 		);
 		line(name, ...shown, `${(100 * Math.max(0, excess)).toFixed(1)} %`, isFlat ? "" : "grows");
 	}
+
 	for (const failure of node.process.log.filter(({ level }) => level === "error")) {
 		process.exitCode = 1;
 		process.stdout.write(`logged: ${JSON.stringify(failure)}\n`);

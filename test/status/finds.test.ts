@@ -52,6 +52,7 @@ function seenBy(node: number, copies: readonly Copy[] = COPIES) {
 		if (copy.from === node) messageLog.add(entry(copy, false));
 		if (copy.to === node) messageLog.add(entry(copy, true));
 	}
+
 	const at = AGREED[node];
 	if (at !== undefined) messageLog.discovered({ exponent: 521, finder: 1, timestamp: at });
 	if (at !== undefined && node > 1) messageLog.confirmed({ exponent: 521, finder: 1, timestamp: at });
@@ -61,7 +62,9 @@ function seenBy(node: number, copies: readonly Copy[] = COPIES) {
 /** Merges the reports of these nodes, in this order. */
 function merged(nodes: readonly number[], copies: readonly Copy[] = COPIES): Find {
 	const finds = new Finds();
-	for (const node of nodes) for (const seen of seenBy(node, copies)) finds.add(node, seen);
+	for (const node of nodes) {
+		for (const seen of seenBy(node, copies)) finds.add(node, seen);
+	}
 	return finds.get(521)!;
 }
 
@@ -69,12 +72,15 @@ describe("the records of a node", () => {
 	test("are returned from a revision on, and confirmed primes are not displaced by claims", () => {
 		const messageLog = new MessageLog();
 		messageLog.discovered({ exponent: 3, finder: 1, timestamp: 1 });
+
 		const { revision } = messageLog.finds(0);
 		expect(revision).toBeGreaterThan(1_000);
 		expect(messageLog.finds(revision).finds).toEqual([]);
+
 		for (let exponent = 1_000; exponent < 2_000; exponent++) {
 			messageLog.add({ ...entry(COPIES[0]!, true), data: exponent });
 		}
+
 		const { finds } = messageLog.finds(revision);
 		expect(finds.length).toBe(50);
 		expect(messageLog.finds(0).finds[0]).toMatchObject({ exponent: 3, agreed: 1 });
@@ -84,6 +90,7 @@ describe("the records of a node", () => {
 		const messageLog = new MessageLog();
 		messageLog.add({ ...entry(COPIES[0]!, true), data: 2, ttl: 0 });
 		expect(messageLog.finds(0).finds).toEqual([]);
+
 		messageLog.discovered({ exponent: 3, finder: 1, timestamp: 1 });
 		messageLog.clear(0);
 		messageLog.discovered({ exponent: 3, finder: 1, timestamp: 9 });
@@ -128,8 +135,10 @@ describe("the merged record of a prime", () => {
 		const messageLog = new MessageLog();
 		messageLog.discovered({ exponent: 756_839, finder: 1, timestamp: 8 });
 		expect(messageLog.finds(0).finds).toMatchObject([{ agreed: 8, tested: false }]);
+
 		messageLog.confirmed({ exponent: 756_839, finder: null, timestamp: 900 });
 		expect(messageLog.finds(0).finds).toMatchObject([{ finder: 1, agreed: 8, tested: true }]);
+
 		const finds = new Finds();
 		finds.add(1, { exponent: 9, finder: 1, agreed: 3, tested: false, messages: [] });
 		finds.add(2, { exponent: 9, finder: 1, agreed: 4, tested: false, messages: [] });
@@ -144,7 +153,9 @@ describe("the merged record of a prime", () => {
 
 	test("names the finder that most nodes name, and shows the announcement of that node", () => {
 		const finds = new Finds();
-		for (const node of [1, 2, 3, 4]) for (const seen of seenBy(node)) finds.add(node, seen);
+		for (const node of [1, 2, 3, 4]) {
+			for (const seen of seenBy(node)) finds.add(node, seen);
+		}
 		finds.add(4, {
 			exponent: 521,
 			finder: 4,
@@ -170,6 +181,7 @@ describe("the merged record of a prime", () => {
 		const finds = new Finds();
 		finds.restore(readFind(JSON.parse(JSON.stringify(before)))!);
 		expect(finds.list()).toEqual([before]);
+
 		for (const seen of seenBy(4)) finds.add(4, seen);
 		expect(finds.get(521)).toEqual(merged([1, 2, 3, 4]));
 	});
@@ -226,15 +238,19 @@ test.for([
 	([acceptedAt, found]) => {
 		const log = new MessageLog();
 		log.restore([{ exponent: 521, finder: 1, isTested: true, acceptedAt }], 99);
+
 		const finds = new Finds();
 		for (const node of [1, 2]) finds.addRestored(node, log.finds(0).restored![0]!);
 		expect(withKnownTimes(finds.get(521)!)?.found).toBe(acceptedAt && found);
+
 		const greeting = entry({ from: 1, to: 3, ttl: 0, sent: 100, arrived: 100.1 }, true);
 		finds.add(3, { exponent: 521, finder: 1, agreed: 101, messages: [greeting] });
 		expect(finds.get(521)).toMatchObject({ found, hops: [], agreed: { 1: found, 2: found, 3: 101 } });
+
 		const known = acceptedAt === undefined ? { found: 101, agreed: { 3: 101 }, tested: [] } : {};
 		expect(withKnownTimes(finds.get(521)!)).toEqual({ ...finds.get(521), ...known });
 		expect(log.finds(log.finds(0).revision).restored).toBeUndefined();
+
 		log.clear(200);
 		expect(log.finds(0).restored).toBeUndefined();
 	},

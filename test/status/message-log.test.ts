@@ -27,9 +27,11 @@ test("keeps messages about primes longer than others", () => {
 			timestamp,
 			peer: 1,
 		}) as const;
+
 	for (let index = 0; index < 5_000; index++) messageLog.add(message(index % 50 === 0 ? "PRIME" : "HAVE", index));
 	const { entries } = messageLog;
 	expect(entries).toHaveLength(250);
+
 	const primes = entries
 		.filter((logged) => "msg_type" in logged && logged.msg_type === "PRIME")
 		.map(({ timestamp }) => timestamp);
@@ -40,6 +42,7 @@ test("calls a listener with each entry until it unsubscribes", () => {
 	const messageLog = new MessageLog();
 	const received: number[] = [];
 	const unsubscribe = messageLog.onEntry(({ timestamp }) => received.push(timestamp));
+
 	messageLog.add(entry(1));
 	unsubscribe();
 	messageLog.add(entry(2));
@@ -93,6 +96,7 @@ test("counts the messages exchanged with each node, and its protocol violations 
 	messageLog.add(violation(2, "bad-field ttl", 12));
 	messageLog.add(violation(2, "not-json", 13));
 	messageLog.add(violation(null, "not-json", 14));
+
 	expect(messageLog.peers.list).toEqual([
 		{
 			peer: 2,
@@ -120,10 +124,12 @@ test("knows which peers were evicted and have not returned; after a reset there 
 	const messageLog = new MessageLog();
 	const { peers } = messageLog;
 	const evictedPeers = () => peers.list.filter(({ evicted }) => evicted !== null).map(({ peer }) => peer);
+
 	for (const peer of [2, 3, 4]) messageLog.add(ping(peer, 10));
 	for (const peer of [2, 3, 4, 5]) peers.setEvicted(peer, 20);
 	peers.setEvicted(3, null);
 	expect(evictedPeers()).toEqual([2, 4]);
+
 	messageLog.clear(0);
 	expect(evictedPeers()).toEqual([]);
 });
@@ -133,6 +139,7 @@ test("keeps a limited number of nodes and violations, and drops those first that
 	messageLog.add({ ...ping(1, 1_000), received: true });
 	for (let peer = 2; peer < 2_000; peer++) messageLog.add({ ...ping(peer, peer - 2_000), received: true });
 	for (let exponent = 0; exponent < 100; exponent++) messageLog.add(violation(1, `false-claim ${exponent}`, exponent));
+
 	const { list } = messageLog.peers;
 	expect(list.length).toBe(1_024);
 	expect(list.find(({ peer }) => peer === 1)?.faults.map(({ error }) => error)).toEqual(

@@ -53,6 +53,7 @@ it("calls a member connected only while it is, and says when a list is cut", () 
 		notes: [],
 	});
 	expect(overview(connected, {}, null).members.rows[0]!.cells[5]).toBe("1 Jan 2027, 11:00");
+
 	const machines = [...bob.machines, { activity: "silent", count: 99 }];
 	const { members } = overview({ club: { members: [{ ...bob, machines }], members_omitted: 7 }, started: NOW });
 	expect(members.rows[0]!.cells).toEqual([
@@ -75,6 +76,7 @@ it("lists this node's begun tests, and the reservations of others with their exp
 		["M13 (check)", "waiting at 50.00 %"],
 	]);
 	expect(reserved).toMatchObject({ rows: [{ cells: ["M11", "Bob", "50.00 %", "1 Jan 2027, 12:00"] }], notes: [] });
+
 	const many = Array.from({ length: 64 }, () => ({
 		...reservation,
 		activity: "silent",
@@ -170,6 +172,7 @@ it("is green only while the node computes without a warning", () => {
 
 it("mentions disputes, the word of others and lists only if there are any", () => {
 	expect(overview().club).toMatchObject({ title: "Exponents from 2 upwards", facts: { length: 3 }, notes: [] });
+
 	const settled = { factored: 1_000, tested: 2, double_checked: 3, primes: 0, disputed: 4 };
 	const search = { to: 9_000, left: 5, settled, on_others_word: 2, listed: { factors: 6 } };
 	const { title, facts, notes } = overview({}, search).club;

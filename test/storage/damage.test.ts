@@ -56,19 +56,24 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 		const database = await open();
 		const salvaged = expected === "some" ? (database.restored.journals[0]?.seq ?? 0) : expected;
 		if (expected === "some") expect(salvaged).toBeGreaterThan(0);
+
 		const journals = salvaged === 0 ? [] : [{ key, seq: salvaged, hash: batches[salvaged - 1]!.hash }];
 		expect(database.restored).toMatchObject({ journals, lease: null });
 		expect(await batchesOf(database, key)).toEqual(batches.slice(0, salvaged).map(({ batch }) => batch));
+
 		const withBatches = salvaged === 0 ? "" : ` with the ${salvaged} batches that could be read`;
 		expect(reports).toEqual([
 			expect.stringMatching(
 				new RegExp(`damaged.*moved to .*ledger\\.sqlite\\.damaged-.*a new one was created${withBatches}$`),
 			),
 		]);
+
 		await database.write({ lease: leaseOf(1), batches: batches.slice(salvaged) });
 		await database.close();
+
 		const again = await open();
 		expect(again.restored).toMatchObject({ lease: leaseOf(1), journals: [{ key, seq: 40 }] });
+
 		await again.close();
 		expect(reports).toHaveLength(1);
 	}
@@ -76,13 +81,16 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 	it("is still replaced if the process was killed after it had moved only the main file aside", async () => {
 		const { key, batches } = await fill();
 		await rename(path, `${path}.new`);
+
 		// The write-ahead log of the damaged database must not be applied to the new one.
 		const damaged = new DatabaseSync(`${path}.damaged-earlier`);
 		damaged.exec("PRAGMA journal_mode = WAL; CREATE TABLE other (value)");
 		await writeFile(`${path}-wal`, await readFile(`${path}.damaged-earlier-wal`));
 		damaged.close();
+
 		const database = await open();
 		expect(await batchesOf(database, key)).toEqual(batches.map(({ batch }) => batch));
+
 		await database.close();
 		expect(reports).toEqual([]);
 	});
@@ -94,6 +102,7 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 		await writeFile(path, bytes);
 		await writeFile(`${path}-wal`, "a log of no use");
 		await expectReplaced(filled, 0);
+
 		const names = (await filesMovedAside()).filter((name) => !name.endsWith("-shm")).toSorted();
 		expect(names).toEqual([expect.stringMatching(/Z$/), expect.stringMatching(/Z-wal$/)]);
 		expect(await readFile(join(folder, names[0] ?? ""))).toEqual(bytes);
@@ -134,6 +143,7 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 			.prepare("SELECT pgoffset, pgsize FROM dbstat WHERE name = 'pages' AND pagetype = 'leaf' ORDER BY path")
 			.all();
 		sqlite.close();
+
 		const [first, , third, fourth] = leaves.map(({ pgoffset }) => Number(pgoffset));
 		const bytes = await readFile(path);
 		for (const target of [third, fourth]) bytes.copy(bytes, target, first, first! + Number(leaves[0]!["pgsize"]));
@@ -152,10 +162,12 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 			const bytes = await readFile(path);
 			bytes.write(changed, bytes.indexOf(definition));
 			await writeFile(path, bytes);
+
 			const database = await open();
 			await expect(database.write({ lease: leaseOf(1), batches: new JournalMaker().batches(1) })).rejects.toMatchObject(
 				{ code: "damaged" },
 			);
+
 			await database.close();
 			await expectReplaced(filled, 40);
 		},
@@ -169,6 +181,7 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 			"SELECT rootpage, page_size AS bytes FROM sqlite_schema, pragma_page_size WHERE name = 'sqlite_autoindex_journals_1'";
 		const { rootpage, bytes: pageBytes } = sqlite.prepare(index).get()!;
 		sqlite.close();
+
 		const bytes = await readFile(path);
 		bytes.write("!", bytes.indexOf(key, (Number(rootpage) - 1) * Number(pageBytes)));
 		await writeFile(path, bytes);
@@ -191,8 +204,10 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 		sqlite.exec("CREATE TABLE dishes (name TEXT); INSERT INTO dishes VALUES ('soup')");
 		sqlite.close();
 		reports.length = 0;
+
 		const database = await open();
 		expect(reports).toEqual([expect.stringContaining("it was moved to")]);
+
 		await database.close();
 		const moved = new DatabaseSync(join(folder, (await filesMovedAside())[0] ?? ""));
 		expect(moved.prepare("SELECT name FROM dishes").get()).toEqual({ name: "soup" });
@@ -212,9 +227,11 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 			ANALYZE;
 			VACUUM`);
 		sqlite.close();
+
 		const database = await open();
 		expect(database.restored).toMatchObject({ journals: [{ key, seq: 40 }] });
 		expect(await batchesOf(database, key)).toEqual(batches.map(({ batch }) => batch));
+
 		await database.write({ lease: leaseOf(1) });
 		await database.close();
 		expect(reports).toEqual([]);
@@ -225,6 +242,7 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 		const sqlite = new DatabaseSync(path);
 		sqlite.exec("PRAGMA user_version = 99");
 		sqlite.close();
+
 		const bytes = await readFile(path);
 		await expect(open()).rejects.toMatchObject({ code: "newer", message: expect.stringContaining("newer version") });
 		expect(await readFile(path)).toEqual(bytes);
@@ -240,12 +258,15 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 		const at = bytes.indexOf(batches[20]!.batch.records[15]![2] as string);
 		bytes[at] = bytes[at] === 0x30 ? 0x31 : 0x30;
 		await writeFile(path, bytes);
+
 		const database = await open();
 		expect(reports).toEqual([]);
+
 		const damage = { name: "StorageError", code: "damaged", message: expect.stringContaining(`batch 21 of ${key}`) };
 		await expect(database.records(() => undefined)).rejects.toMatchObject(damage);
 		expect(await batchesOf(database, key, 1, 20)).toHaveLength(20);
 		await expect(batchesOf(database, key, 15)).rejects.toMatchObject(damage);
+
 		await database.close();
 		await expectReplaced(filled, 20);
 	});
@@ -265,6 +286,7 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 			await writeFile(path, bytes);
 			outcomes[await read(key, batches, `seed ${seed}, round ${round}`)]++;
 		}
+
 		expect(outcomes.good + outcomes.moved + outcomes.damaged).toBe(ROUNDS);
 		expect(outcomes.damaged + outcomes.moved, `seed ${seed}`).toBeGreaterThan(0);
 	});
@@ -283,12 +305,16 @@ describeWithAndWithoutThread("a damaged database", (hasThread) => {
 				expect(await batchesOf(database, key), hint).toEqual(batches.slice(0, salvaged).map(({ batch }) => batch));
 				return "moved";
 			}
+
 			expect(journals, hint).toMatchObject([{ key, seq: 40, hash: batches.at(-1)?.hash }]);
+
 			const exponents: number[] = [];
 			await database.records((chunk) => exponents.push(...chunk.rows.filter((_, at) => at % PACKED_NUMBERS === 1)));
 			expect(exponents, hint).toEqual(batches.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent)));
+
 			const found = await batchesOf(database, key);
 			expect(found, hint).toEqual(batches.map(({ batch }) => batch));
+
 			return "good";
 		} catch (error) {
 			if (!(error instanceof StorageError)) throw error;

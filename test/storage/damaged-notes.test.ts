@@ -12,13 +12,16 @@ import { JournalMaker } from "./journal-maker.ts";
 async function restoredAfter(content: Change, sql: string): Promise<StoredState> {
 	const folder = await mkdtemp(join(tmpdir(), "database-"));
 	onTestFinished(() => rm(folder, { recursive: true }));
+
 	const options = { folder, onReport: () => {}, hasThread: false };
 	const before = await openNodeDatabase(options);
 	await before.write(content);
 	await before.close();
+
 	const file = new DatabaseSync(join(folder, "ledger.sqlite"));
 	file.exec(sql);
 	file.close();
+
 	const after = await openNodeDatabase(options);
 	await after.close();
 	return after.restored;

@@ -46,10 +46,12 @@ describe("a database under failures", () => {
 				batches.map((batch) => hashText(batchText(batch))),
 			);
 		}
+
 		for (const line of acknowledged) {
 			const [, key = "", seq, hash] = line.split(" ");
 			expect(hashes.get(key)?.[Number(seq) - 1], line).toBe(hash);
 		}
+
 		await database.close();
 		return database.restored.lease?.number ?? 0;
 	}
@@ -57,6 +59,7 @@ describe("a database under failures", () => {
 	it("contains everything that it acknowledged, whenever the process was killed", async () => {
 		const seed = SEED;
 		const random = seeded(seed);
+
 		const acknowledged: string[] = [];
 		for (let kill = 0; kill < KILLS; kill++) {
 			child = new Child("endless-writer.ts", [folder]);
@@ -65,6 +68,7 @@ describe("a database under failures", () => {
 			await sleep(random() * MAX_KILL_DELAY_MS);
 			await child.kill();
 			acknowledged.push(...child.lines.filter((line) => line.startsWith("stored ")));
+
 			const lease = await expectStored(acknowledged).catch((error: unknown) => {
 				throw new Error(`seed ${seed}, kill ${kill}`, { cause: error });
 			});
@@ -77,12 +81,14 @@ describe("a database under failures", () => {
 	it("refuses all calls after an unexpected error, but can be closed and opened again", async () => {
 		const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 		await database.write({ lease: leaseOf(1) });
+
 		const writing = database.write({
 			primes: [{ exponent: 31, finder: "a name" as never, message: null, isTested: true }],
 		});
 		await expect(writing).rejects.toThrow("cannot store TEXT value");
 		await expect(database.write({ lease: leaseOf(2) })).rejects.toThrow("cannot store TEXT value");
 		await expect(batchesOf(database, "key")).rejects.toThrow("cannot store TEXT value");
+
 		await database.close();
 		expect(await expectStored([])).toBe(1);
 	});
@@ -95,15 +101,19 @@ describe("a database under failures", () => {
 			child = new Child("full-disk-writer.ts", [folder], ["prlimit", "--fsize=3000000:unlimited"]);
 			expect(await child.line("refused")).toMatch(/^refused unusable cannot use .*ledger\.sqlite/);
 			expect(await child.line("refused again")).toBe("refused again unusable");
+
 			spawnSync("prlimit", ["--pid", `${child.pid}`, "--fsize=unlimited"]);
 			child.writeLine("there is room");
 			await child.line("closed");
+
 			const reports = child.lines.filter((line) => line.startsWith("report "));
 			// The caller reports the error to the user.
 			expect(reports).toEqual([]);
+
 			const stored = child.lines.filter((line) => line.startsWith("stored "));
 			await child.kill();
 			await expectStored(stored);
+
 			const database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 			expect(database.restored.journals[0]?.seq).toBe(stored.length);
 			// Each change consists of a batch and a prime, which are stored together or not at all.

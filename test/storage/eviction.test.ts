@@ -11,10 +11,12 @@ import { keyOf } from "../simulation/simulated-crypto.ts";
 test("loading survives the eviction of the newest journal", () => {
 	const database = new DatabaseSync(":memory:");
 	migrate(database, "");
+
 	const row = (name: string) => {
 		const batch = { key: keyOf(name), seq: 1, prev: "", time: 1, records: [ll(OPEN[0]!)], sig: "s" };
 		return toRow({ batch, hash: hashText(batchText(batch)) });
 	};
+
 	new Store(database).write([{ durable: false, batches: [row("a"), row("b")] }]);
 	const store = new Store(database);
 	store.write([{ durable: false, batches: [row("c")], dropKeys: [keyOf("b")] }]);

@@ -29,9 +29,11 @@ describe("the lock of a data folder", () => {
 		const lock = await lockFolder(folder);
 		await expect(lockFolder(folder)).rejects.toThrow(`the data folder ${folder} is in use by process ${process.pid}`);
 		expect(await start().line("refused")).toContain(`in use by process ${process.pid}`);
+
 		lock.release();
 		lock.release();
 		const again = await lockFolder(folder);
+
 		// A late release by the first owner changes nothing.
 		lock.release();
 		await expect(lockFolder(folder)).rejects.toThrow("in use");
@@ -42,11 +44,13 @@ describe("the lock of a data folder", () => {
 		for (let round = 0; round < (isLong ? 3 : 1); round++) {
 			const child = start();
 			await child.line("locked");
+
 			const refused = openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line) });
 			await expect(refused).rejects.toMatchObject({
 				code: "in-use",
 				message: expect.stringContaining(`process ${child.pid}`),
 			});
+
 			await child.kill();
 			(await lockFolder(folder)).release();
 		}
@@ -62,6 +66,7 @@ describe("the lock of a data folder", () => {
 		const lock = await lockFolder(folder);
 		await writeFile(join(folder, "lock.pid"), `1 not-${hostname()}\n`);
 		await expect(lockFolder(folder)).rejects.toThrow(`in use by process 1 on not-${hostname()}`);
+
 		await rm(join(folder, "lock.pid"));
 		await expect(lockFolder(folder)).rejects.toThrow("in use by process (unknown)");
 		lock.release();

@@ -27,6 +27,7 @@ describe("a node's identity", () => {
 		expect(first.publicKey).toMatch(/^[\w-]{43}$/);
 		expect((await stat(path)).mode & 0o777).toBe(0o600);
 		expect(await readdir(folder)).toEqual(["identity.pem"]);
+
 		const bytes = await readFile(path);
 		const second = open();
 		expect(second.publicKey).toBe(first.publicKey);
@@ -45,6 +46,7 @@ describe("a node's identity", () => {
 		});
 		expect(next.publicKey).not.toBe(retired.publicKey);
 		expect(open().publicKey).toBe(next.publicKey);
+
 		const [aside] = (await readdir(folder)).filter((name) => name !== "identity.pem");
 		expect(await readFile(join(folder, aside!))).toEqual(bytes);
 		expect(reports).toEqual([expect.stringContaining(join(folder, aside!))]);
@@ -63,6 +65,7 @@ describe("a node's identity", () => {
 		expect(open().publicKey).toBe(publicKey);
 		expect((await stat(path)).mode & 0o777).toBe(0o600);
 		expect(reports).toEqual([`other users could read this node's private key ${path}; its mode is 600 again`]);
+
 		open();
 		expect(reports).toHaveLength(1);
 	});
@@ -89,6 +92,7 @@ describe("a node's identity", () => {
 		await rename(path, elsewhere);
 		await symlink(elsewhere, path);
 		expect(open().publicKey).toBe(publicKey);
+
 		await rename(elsewhere, `${elsewhere}.unmounted`);
 		expect(open).toThrow(refused("cannot use the key"));
 		expect(await readlink(path)).toBe(elsewhere);
@@ -103,6 +107,7 @@ describe("a node's identity", () => {
 		expect(await verifyText(publicKey, text, sig)).toBe(true);
 		expect(await verifyText(publicKey, `${text} `, sig)).toBe(false);
 		expect(await verifyText(publicKey, text, sign("another"))).toBe(false);
+
 		const many = await Promise.all(
 			Array.from({ length: 200 }, (_, at) => verifyText(publicKey, `${at % 2}`, sign(`${(at % 3) % 2}`))),
 		);
@@ -113,18 +118,22 @@ describe("a node's identity", () => {
 		const { publicKey, ...identity } = open();
 		const sign = (signed: string) => identity.sign(signed);
 		const sig = sign("text");
+
 		const changeLastCharacter = (text: string, to: (code: number) => number) => {
 			const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 			return text.slice(0, -1) + (letters[to(letters.indexOf(text.at(-1) ?? ""))] ?? "");
 		};
+
 		// The lowest bits of the last character do not belong to the signature.
 		const nonCanonicalKey = changeLastCharacter(publicKey, (code) => code ^ 1);
 		const nonCanonicalSig = changeLastCharacter(sig, (code) => code ^ 1);
 		expect(Buffer.from(nonCanonicalKey, "base64url")).toEqual(Buffer.from(publicKey, "base64url"));
 		expect(Buffer.from(nonCanonicalSig, "base64url")).toEqual(Buffer.from(sig, "base64url"));
+
 		for (const key of [nonCanonicalKey, "", "A", `${publicKey}=`, "A".repeat(43), "_".repeat(42), "not base64!"]) {
 			expect(await verifyText(key, "text", sig), key).toBe(false);
 		}
+
 		for (const other of [nonCanonicalSig, "", "A", `${sig}==`, "A".repeat(86), sig.slice(1)]) {
 			expect(await verifyText(publicKey, "text", other), other).toBe(false);
 		}

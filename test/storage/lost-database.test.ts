@@ -45,10 +45,12 @@ describeWithAndWithoutThread("a lost database", (hasThread) => {
 	])("a node whose database was %s asks first, at each start until it gets an answer", async (_how, lose) => {
 		await needsRecovery();
 		await lose();
+
 		// Batches of others say nothing about the node's own journal.
 		const storeOthersBatches = (database: NodeDatabase): Promise<void> =>
 			database.write({ batches: new JournalMaker().batches(2) });
 		expect(await needsRecovery(storeOthersBatches)).toBe(true);
+
 		const markRecovered = (database: NodeDatabase): Promise<void> =>
 			database.write({ isJournalRecovered: true }, { durable: false });
 		expect(await needsRecovery(markRecovered)).toBe(true);

@@ -77,6 +77,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const keys = ["k".repeat(43), "l".repeat(43)];
 		await database.write({ batches: [new JournalMaker().batch([[31, "C", ...keys]])] });
 		database = await reopen(database, folder);
+
 		const found: unknown[] = [];
 		await database.records(({ finders }) => found.push(...finders));
 		expect(found).toEqual([{ exponent: 31, keys, key: 0 }]);
@@ -91,6 +92,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 			{ exponent: 31, finder: 5002, message: { msg_type: "PRIME", data: 31 }, isTested: true },
 			{ exponent: 61, finder: 5001, message: null, isTested: false },
 		];
+
 		const peers = [
 			{ address: "127.0.0.1:5002", id: 5002, lastSeenAt: 1_700_000_000_123 },
 			{ address: "127.0.0.1:5003", id: 5003, isLost: true, lastSeenAt: 1_600_000_000_000 },
@@ -110,6 +112,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const forks = [{ key: maker.key, batches: conflicting }];
 		await database.write({ batches, forks, ...values });
 		database = await reopen(database, folder);
+
 		const [, , last] = batches;
 		const bytes = bytesOf(batches) + Buffer.byteLength(JSON.stringify(conflicting));
 		expect(database.restored).toEqual({
@@ -134,6 +137,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		await database.write({});
 		await database.write({ primes: [{ ...first, finder: 5001 }], isJournalRecovered: true });
 		database = await reopen(database, folder);
+
 		const changed = {
 			lease: leaseOf(1),
 			primes: [{ finder: 5001 }],
@@ -142,6 +146,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 			givenUpKey: "",
 		};
 		expect(database.restored).toMatchObject(changed);
+
 		await database.write({ lease: leaseOf(2), peers: [], unwritten: [] });
 		database = await reopen(database, folder);
 		expect(database.restored).toMatchObject({ ...changed, lease: leaseOf(2), peers: [], unwritten: [] });
@@ -154,10 +159,13 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 			await database.write({ batches: [batch], lease: leaseOf(at) }, { durable: at % 3 === 0 });
 			resolved.push(at);
 		});
+
 		// This is the last call, so it resolves after all others.
 		expect(await batchesOf(database, maker.key)).toHaveLength(50);
+
 		await Promise.all(writes);
 		expect(resolved).toEqual(Array.from({ length: 50 }, (_, at) => at));
+
 		database = await reopen(database, folder);
 		expect(database.restored.lease).toEqual(leaseOf(49));
 	});
@@ -166,9 +174,11 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const maker = new JournalMaker();
 		const [first, second] = maker.batches(2);
 		await database.write({ batches: [first!, second!] });
+
 		const other = { ...first!, batch: { ...first!.batch, time: 1 } };
 		await database.write({ batches: [other, first!, second!] });
 		expect(await batchesOf(database, maker.key)).toEqual([first!.batch, second!.batch]);
+
 		database = await reopen(database, folder);
 		expect(database.restored.journals).toMatchObject([{ key: maker.key, seq: 2, bytes: bytesOf([first!, second!]) }]);
 	});
@@ -184,6 +194,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const outcomes = await Promise.allSettled(writes);
 		expect(outcomes.map(({ status }) => status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
 		expect(outcomes[1]).toMatchObject({ reason: { name: "StorageError", code: "gap" } });
+
 		await database.write({ batches: [second!, third!] });
 		database = await reopen(database, folder);
 		expect(database.restored).toMatchObject({ lease: null, journals: [{ seq: 3, hash: third!.hash }] });
@@ -194,6 +205,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const makers = [1, 500, 300].map((recordsEach) => ({ maker: new JournalMaker(), recordsEach }));
 		const batches = makers.flatMap(({ maker, recordsEach }) => maker.batches(MAX_BATCHES_PER_WANT, recordsEach));
 		await database.write({ batches });
+
 		const sigs: string[] = [];
 		for (
 			let remaining: readonly Want[] = makers.map(({ maker }) => [maker.key, 1, MAX_BATCHES_PER_WANT]);
@@ -203,10 +215,12 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 			expect(answer.batches.length).toBeGreaterThan(0);
 			expect(JSON.stringify(answer.batches).length).toBeLessThan(DEFAULT_LIMITS.lineLimitBytes);
 			expect(answer.bytes).toBe(answer.batches.reduce((sum, batch) => sum + Buffer.byteLength(batchText(batch)), 0));
+
 			sigs.push(...answer.batches.map(({ sig }) => sig));
 			({ remaining } = answer);
 		}
 		expect(sigs).toEqual(batches.map(({ batch }) => batch.sig));
+
 		const { key } = makers[0]!.maker;
 		expect((await batchesOf(database, key, 6)).map(({ seq }) => seq)).toEqual([6, 7, 8]);
 		expect(await batchesOf(database, key, 9)).toEqual([]);
@@ -217,6 +231,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const makers = [new JournalMaker(), new JournalMaker(), new JournalMaker()];
 		const batches = makers.map((maker, at) => maker.batches(7, 400 + at));
 		await database.write({ batches: batches.flat() });
+
 		const special: JournalRecord[] = [
 			[67, "F", "193707721"],
 			[89, "X", "a kind of later days"],
@@ -226,18 +241,22 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		await database.write({ batches: [makers[1]!.batch(special)] });
 		database = await reopen(database, folder);
 		await database.write({ batches: makers[0]!.batches(5) });
+
 		const found = await allRecords(database);
 		expect(found).toHaveLength(7 * (400 + 401 + 402) + 3);
+
 		const keyOf = (index: number) => database.restored.journals[index]?.key;
 		for (const [at, maker] of makers.entries()) {
 			const exponents = found.filter(([index]) => keyOf(index as number) === maker.key).map(([, exponent]) => exponent);
 			const made = batches[at]!.flatMap(({ batch }) => batch.records.map(([exponent]) => exponent));
 			expect(exponents.slice(0, made.length)).toEqual(made);
 		}
+
 		const index = database.restored.journals.findIndex(({ key }) => key === makers[1]!.key);
 		expect(found).toContainEqual([index, 67, "factor", "0000000000000000", 0]);
 		expect(found).toContainEqual([index, 279_999_999, "PRP", "FFFFFFFFFFFFFFFF", 279_999_998]);
 		expect(found).toContainEqual([index, 89, "LL", "0000000000000000", 7]);
+
 		const [exponent, , res64, shift] = residue(7_001);
 		expect(found).toContainEqual([0, exponent, "LL", res64, shift]);
 	});
@@ -247,11 +266,13 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 		const batches = one.batches(3);
 		const fork = { key: one.key, batches: [batches[0]!.batch, batches[0]!.batch] } as const;
 		await database.write({ batches: [...batches, ...other.batches(2)], forks: [fork] });
+
 		// The batches are deleted, but the evidence against the key stays.
 		await database.write({ dropKeys: [one.key, new JournalMaker().key], forks: [fork] });
 		database = await reopen(database, folder);
 		expect(database.restored.journals.map(({ key }) => key)).toEqual([other.key]);
 		expect(database.restored.forks).toEqual([fork]);
+
 		await database.write({ dropKeys: [one.key] });
 		await database.write({ batches: batches.slice(0, 1) });
 		database = await reopen(database, folder);
@@ -270,6 +291,7 @@ describeWithAndWithoutThread("the node database", (isThread) => {
 			name: "StorageError",
 			message: "the database is closed",
 		});
+
 		database = await reopen(database, folder);
 		expect(database.restored).toMatchObject({ lease: null, journals: [{ seq: 5 }] });
 	});

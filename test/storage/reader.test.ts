@@ -28,12 +28,14 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 		const maker = new JournalMaker();
 		const batches = maker.batches(100);
 		await writer.write({ batches });
+
 		const reader = new DatabaseReader(folder);
 		const found = [];
 		for (const batch of reader.batches()) {
 			if (found.length === 10) await writer.write({ batches: maker.batches(100) });
 			found.push(batch);
 		}
+
 		reader.close();
 		reader.close();
 		expect(found).toHaveLength(200);
@@ -44,6 +46,7 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 		const writer = await open();
 		await writer.write({ batches: [new JournalMaker().batch([[3, "F@332192909", "1046407663351"]])] });
 		await writer.close();
+
 		const count = (): number => {
 			const reader = new DatabaseReader(folder);
 			const batches = [...reader.batches({ from: 332_192_909, to: 332_192_909 })];
@@ -51,6 +54,7 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 			return batches.length;
 		};
 		expect(count()).toBe(1);
+
 		const raw = new DatabaseSync(join(folder, "ledger.sqlite"));
 		raw.exec("UPDATE pages SET low = 3, high = 3");
 		raw.close();
@@ -64,6 +68,7 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 			batches: [one.batch([residue(500), residue(100)]), other.batch([residue(300)]), one.batch([residue(700)])],
 		});
 		await writer.close();
+
 		const reader = new DatabaseReader(folder);
 		const first = (range: Parameters<typeof reader.batches>[0]) =>
 			[...reader.batches(range)].map(({ records }) => records[0]?.[0]);
@@ -78,12 +83,14 @@ describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 	it("explains if there is no database, or none that it can read", async () => {
 		expect(() => new DatabaseReader(folder)).toThrow(`there is no database in ${folder}`);
 		await (await open()).close();
+
 		const path = join(folder, "ledger.sqlite");
 		const good = await readFile(path);
 		await writeFile(path, good.fill(0x55, 0, 100));
 		expect(() => new DatabaseReader(folder)).toThrow(
 			expect.objectContaining({ name: "StorageError", code: "damaged" }),
 		);
+
 		await rm(path);
 		const sqlite = new DatabaseSync(path);
 		sqlite.exec("PRAGMA user_version = 99");

@@ -21,7 +21,9 @@ test("h shows one hint at a time, and the summary includes the primes from befor
 		folder,
 		process.env,
 	)(`"${process.execPath}" "${PROGRAM}" cluster ${options}`);
-	onTestFinished(() => void tmux("kill-server"));
+	onTestFinished(() => {
+		tmux("kill-server");
+	});
 
 	expect(await terminal.shows(/For a hint, press h/)).not.toMatch(/FAIL|Hint 1|per second/);
 	tmux("send-keys", "h");

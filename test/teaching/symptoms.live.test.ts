@@ -86,7 +86,9 @@ test("correct code gets no symptom, even if links are cut and nodes die", { time
 	// Isolated nodes have no peers, miss each other's primes, and each credit themselves.
 	const survivors = ids.slice(1);
 	await post(`/cluster/kill/${first}`);
-	for (const a of survivors) for (const b of survivors) await post(`/cluster/cut/${a}/${b}`);
+	for (const a of survivors) {
+		for (const b of survivors) await post(`/cluster/cut/${a}/${b}`);
+	}
 	await expect.poll(() => peerCounts(survivors)).toEqual([0, 0, 0]);
 	// Each node finds a prime every 3 s, by when the headline has been renewed several times.
 	const primeCount = async () => (await states(survivors))[0]!.discoveries.length;

@@ -13,7 +13,9 @@ const point = { iteration: 3, shift: 1, residue: Uint8Array.of(1, 2) };
 const SAVED_TEST = { kind: "LL", exponent: 13, current: point, verified: point } as const;
 
 let indexedDB: ReturnType<typeof newBrowserProfile>;
-beforeEach(() => void (indexedDB = newBrowserProfile()));
+beforeEach(() => {
+	indexedDB = newBrowserProfile();
+});
 afterEach(() => {
 	vi.unstubAllGlobals();
 	vi.restoreAllMocks();
@@ -36,6 +38,7 @@ test("a database that the browser has deleted is written again, with the key and
 	await storage.store(changeOf(1), true);
 	await new Promise((resolve) => indexedDB.deleteDatabase("gimps-node").addEventListener("success", resolve));
 	expect(await storage.isTakenOver()).toBe(false);
+
 	await storage.store(changeOf(2), true);
 	const next = await openStorage();
 	expect(next.seed).toEqual(storage.seed);
@@ -48,8 +51,10 @@ test("the key and durable changes ask the browser for strict durability", async 
 	const lastDurability = () => transactions.mock.lastCall?.[2]?.durability;
 	const storage = await openStorage();
 	expect(lastDurability()).toBe("strict");
+
 	await storage.store(changeOf(1), false);
 	expect(lastDurability()).toBe("relaxed");
+
 	await storage.store(changeOf(2), true);
 	expect(lastDurability()).toBe("strict");
 });
@@ -61,6 +66,7 @@ test("a batch whose write failed is stored when the write is repeated", async ()
 		throw new DOMException("the disk is full", "QuotaExceededError");
 	});
 	await expect(storage.store(change, true)).rejects.toThrow("the disk is full");
+
 	put.mockRestore();
 	await storage.store(change, true);
 	expect(journalOf(await openStorage())?.seq).toBe(1);
@@ -95,6 +101,7 @@ test("a key that has signed a wrong result is replaced at the next visit", async
 	const storage = await openStorage();
 	const mistakes = [{ key: identityOf(storage.seed).publicKey, at: 0 }];
 	await storage.store({ agenda: { tests: [], lostShare: 0, checks: [], disputes: [], mistakes } }, true);
+
 	const { seed } = await openStorage();
 	expect(seed).not.toEqual(storage.seed);
 	expect((await openStorage()).seed).toEqual(seed);

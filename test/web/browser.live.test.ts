@@ -57,6 +57,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 			...FAST,
 		]);
 		browser = await launch();
+
 		await until("the cluster prints its address", () => cluster.stderr.includes("dashboard: ") || cluster.hasEnded);
 		if (cluster.hasEnded) throw new Error(`the cluster ended: ${cluster.stderr}`);
 		({ page, problems } = await openPage(browser, url, { permissions: ["clipboard-read", "clipboard-write"] }));
@@ -93,6 +94,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 				.finds;
 			const messages = reported.find((one) => one.exponent === exponent)?.messages ?? [];
 			expect(messages).toEqual(expect.arrayContaining(logged));
+
 			for (const { msg_id, msg_originator, msg_forwarder, peer, ttl, received, duplicate, timestamp } of messages) {
 				if (
 					msg_id !== find.msg_id ||
@@ -136,6 +138,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		// A click on a node that has not reported yet would start nothing.
 		await page.getByText("4 nodes, fully connected").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
+
 		const latestRumour = async () =>
 			(await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
 		const rumour = await until("the rumour is recorded", latestRumour);
@@ -145,6 +148,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 			return (await page.locator(".caption").innerText()).includes(`${count} messages; ${count - 3} of them`);
 		});
 		await cluster.logged("rumour started", { node: ports[2], msg_id: rumour.msg_id });
+
 		const finds = await getJson<Find[]>("nodes/finds");
 		expect(finds.some(({ exponent }) => exponent === 2)).toBe(false);
 	});
@@ -156,14 +160,17 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 			cardOf(node)
 				.getByRole("button", { name: `${button} ${node} ${name}` })
 				.click();
+
 		await show("nodes");
 		await press("Sleep");
 		await waitForCondition(node, "asleep");
 		expect((await state(node)).awake).toBe(false);
+
 		await press("Wake up");
 		await waitForCondition(node, "awake");
 		await press("Reset");
 		await cluster.logged("node reset", { node });
+
 		// The search continues between the request and the comparison.
 		await expect
 			.poll(async () => {
@@ -176,20 +183,25 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 				];
 			})
 			.toEqual([true, true, true]);
+
 		const other = ports[2]!;
 		await cardOf(node)
 			.locator(".condition", { hasText: /reset \d\d:\d\d/ })
 			.waitFor();
+
 		// The daemon keeps only its latest lines, so its log is read both before and after the click.
 		const readLog = async () =>
 			(await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry));
 		const logBefore = await readLog();
+
 		// The confirmation is shown only briefly, so the page records that it appeared.
 		await page.evaluate(`new MutationObserver(() => (globalThis.hasConfirmed ||= document.body.textContent.includes("Copied")))
 			.observe(document.body, { subtree: true, childList: true, characterData: true })`);
 		await cardOf(other).getByRole("button", { name: "Copy log" }).click();
+
 		const log = new Set([...logBefore, ...(await readLog())]);
 		await expect.poll(() => page.evaluate("globalThis.hasConfirmed")).toBe(true);
+
 		const copied = (await page.evaluate<string>("navigator.clipboard.readText()")).trim().split("\n");
 		expect(copied.length).toBeGreaterThan(10);
 		// The daemon may have dropped a few of the oldest lines since.
@@ -200,27 +212,36 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		const node = ports[3]!;
 		const before = (await getJson<Find[]>("nodes/finds")).filter(({ agreed }) => node in agreed);
 		expect(before.length).toBeGreaterThan(0);
+
 		await cardOf(node).getByRole("button", { name: "Kill" }).click();
 		await waitForCondition(node, "stopped");
+
 		for (const other of ports.slice(0, 3)) {
 			await cardOf(other).locator(`[data-gone="${node}"]`).waitFor();
 		}
+
 		await cardOf(node).getByRole("button", { name: "Start" }).click();
 		await waitForCondition(node, "awake");
+
 		for (const other of ports.slice(0, 3)) {
 			await cardOf(other).locator(`[data-peer="${node}"]`).waitFor();
 		}
+
 		const after = new Map((await getJson<Find[]>("nodes/finds")).map((find) => [find.exponent, find.agreed[node]]));
-		for (const { exponent, agreed } of before) if (after.has(exponent)) expect(after.get(exponent)).toBe(agreed[node]);
+		for (const { exponent, agreed } of before) {
+			if (after.has(exponent)) expect(after.get(exponent)).toBe(agreed[node]);
+		}
 		expect(problems).toEqual([]);
 	});
 
 	test("a click on a node starts a rumour that reaches all others", async () => {
 		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
 		await gossip.getByText("4 nodes, fully connected").waitFor();
+
 		const rumoursOfNode = async () =>
 			(await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
 		const earlierIds = new Set((await rumoursOfNode()).map(({ msg_id }) => msg_id));
+
 		await gossip.locator(`[data-node="${ports[0]}"] .body`).click();
 		await until("a new rumour has reached all others", async () => {
 			const hops = (await rumoursOfNode()).find(({ msg_id }) => !earlierIds.has(msg_id))?.hops ?? [];

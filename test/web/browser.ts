@@ -61,6 +61,7 @@ export async function openPage(
 		...options,
 	});
 	context.setDefaultTimeout(TIMEOUT_MS);
+
 	const page = await context.newPage();
 	const problems: string[] = [];
 	page.on("pageerror", (error) => problems.push(error.message));

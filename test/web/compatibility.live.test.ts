@@ -61,6 +61,7 @@ describe("the check", () => {
 	test("tells members of the same name apart by their types", { tags: "long" }, () => {
 		const folder = join(temporaryFolder(), "web");
 		mkdirSync(folder);
+
 		const source = `document.createElement("canvas").getContext("2d")?.reset(); document.forms[0].reset();
 			new Map().keys().map(String); [1].map(String); new Set().union(new Set()); "".isWellFormed();`;
 		writeFileSync(join(folder, "page.ts"), source);
@@ -68,6 +69,7 @@ describe("the check", () => {
 			join(folder, "tsconfig.json"),
 			JSON.stringify({ compilerOptions: { lib: ["esnext", "dom"], types: [] } }),
 		);
+
 		const features = tooNewInSources(join(folder, "tsconfig.json")).map((use) => use.split(" ")[1]);
 		expect(features).toEqual(["CanvasRenderingContext2D.reset", "Iterator.map", "Set.union", "String.isWellFormed"]);
 	});
@@ -91,6 +93,7 @@ test.for([
 ])("the polyfills give the same as the real functions for %s", async (expression) => {
 	const polyfills = read("src/web/compatibility/polyfills.js");
 	const removal = polyfills.match(/^[\w.]+(?= \?\?=)/gm)!.map((name) => `delete ${name};`);
+
 	// These two classes are the test's own, so they must stay intact. A bound class has no static
 	// methods of its own.
 	const withoutStatics = (type: new (...args: never[]) => object): unknown =>

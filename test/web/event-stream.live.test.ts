@@ -12,6 +12,7 @@ async function connect() {
 	const server = createServer((_, response) => responses.push(response)).listen(0, "127.0.0.1");
 	await once(server, "listening");
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+
 	const updates: object[] = [];
 	const close = openStream(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, (each) => updates.push(each));
 	onTestFinished(() => {
@@ -19,10 +20,12 @@ async function connect() {
 		vi.useRealTimers();
 		server.close().closeAllConnections();
 	});
+
 	const until = async (isMet: () => boolean): Promise<void> => {
 		while (!isMet()) await sleep(5);
 	};
 	const next = async () => (await until(() => updates.length > 0), updates.shift());
+
 	/** Waits for the request with this index, and answers it. */
 	const accept = async (index: number): Promise<ServerResponse> => {
 		await until(() => responses.length > index);
@@ -47,10 +50,12 @@ test("a silent stream is reported and reopened, even if the next connection is d
 	const { next, until, responses, accept } = await connect();
 	vi.advanceTimersByTime(15_000);
 	expect(await next()).toMatchObject({ isLost: true });
+
 	vi.advanceTimersByTime(1_000);
 	await until(() => responses.length === 2);
 	vi.advanceTimersByTime(2_000);
 	expect(await next()).toMatchObject({ isLost: true });
+
 	vi.advanceTimersByTime(1_000);
 	(await accept(2)).write("event: state\ndata: 1\n\n");
 	expect(await next()).toEqual({ event: "state", data: "1" });

@@ -36,6 +36,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		[http, visitors] = [await freePorts(), await freePorts()];
 		ports = [0, 1, 2].map((index) => first + index);
 		const addresses = ["--base-port", first, "--http", http, "--visitors", visitors, "--data-dir", folder];
+
 		// These nodes do not search, so the visitors find the primes of this range: 2^4253 - 1 and 2^4423 - 1.
 		// The range is narrow, because each new visitor verifies the signatures of all earlier results.
 		const search = ["--workers", 0, "--from", 4_200, "--to", 4_430];
@@ -57,6 +58,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 	test("the page of the cluster invites phones", async () => {
 		const { page, problems } = await openPage(browser, `http://127.0.0.1:${http}/`);
 		await page.getByRole("button", { name: "Join from your phone" }).click();
+
 		const dialog = page.getByRole("dialog");
 		const link = new URL((await dialog.getByRole("link").getAttribute("href"))!);
 		expect(await dialog.getByRole("img", { name: `QR code of ${link.href}` }).isVisible()).toBe(true);
@@ -72,12 +74,14 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		await projector.page.getByText(/3 nodes, (fully|all) connected/).waitFor();
 		const started = projector.page.waitForResponse(/\/rumour\b/);
+
 		// A rumour that the user has started stays on the page while primes are found.
 		await projector.page
 			.getByRole("button", { name: /start a rumour here/ })
 			.first()
 			.press("Enter");
 		await started;
+
 		const [anna, ben] = await Promise.all([open("Anna"), open("Ben")]);
 		const ids = await Promise.all([idOf("Anna"), idOf("Ben")]);
 		await until("each node knows a prime that a visitor found", async () => {
@@ -89,6 +93,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		await until("each node has accepted a visitor's factor", async () =>
 			(await Promise.all(ports.map(stateOf))).every(({ search }) => search.settled.factored > 0),
 		);
+
 		await anna.page.getByText(/Your device: (\d+ ms|less)/).waitFor();
 		await ben.page.getByText(/you have reached 19\d\d/).waitFor();
 		await projector.page.getByRole("heading", { name: /This room has reached 19\d\d/ }).waitFor();
@@ -96,9 +101,11 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 			.getByText(/^(Anna|Ben) found/)
 			.first()
 			.waitFor();
+
 		// The rumour is older than their visit, so they did not miss it.
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
+
 		await projector.page.getByRole("button", { name: "Back to the primes" }).click();
 		await projector.page.getByText("All 3 agree").first().waitFor();
 		expect(await accessibilityViolations(projector.page)).toEqual([]);
@@ -113,15 +120,19 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 			colorScheme: "dark",
 		});
 		expect(await accessibilityViolations(page)).toEqual([]);
+
 		const networkAnswer = Promise.withResolvers<void>();
 		await page.route("**/network", (route) => networkAnswer.promise.then(() => route.continue()));
 		await page.keyboard.press("Tab");
 		await page.keyboard.type("Dora");
 		await page.keyboard.press("Enter");
+
 		// A second press would start a second node.
 		expect(await page.getByRole("button", { name: "Joining" }).isDisabled()).toBe(true);
+
 		networkAnswer.resolve();
 		await page.getByText("Its neighbours:").waitFor();
+
 		const { page: other } = await open("Emil");
 		// The headline is about the latest broadcast, so a prime that is found meanwhile can hide the
 		// rumour.
@@ -145,6 +156,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 			await page.getByText(/you have reached 19\d\d/).waitFor();
 			return page;
 		};
+
 		const page = await visit();
 		const id = await idOf("Cleo");
 		await page.close();
@@ -181,9 +193,11 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		const context = await browser.newContext(PHONE);
 		const download = Promise.withResolvers<void>();
 		await context.route("**/node-worker-*.js", (route) => download.promise.then(() => route.continue()));
+
 		const page = await context.newPage();
 		await page.goto(`http://127.0.0.1:${visitors}/?name=Joy`, { waitUntil: "commit" });
 		await expect.poll(() => page.locator("h1").innerText()).toBe("Your node has not started yet");
+
 		download.resolve();
 		await expect.poll(() => page.locator(".caption").innerText()).toContain("Its neighbours");
 	});
@@ -203,11 +217,13 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		const second = await first.context().newPage();
 		await second.goto(`http://127.0.0.1:${visitors}/?name=Gus`);
 		await first.getByRole("heading", { name: "Your node has moved to another tab" }).waitFor();
+
 		await until("the first tab has left", async () =>
 			(await Promise.all(ports.map(stateOf))).every(({ links }) => links.every(({ name }) => name !== "Finn")),
 		);
 		expect(await idOf("Gus")).toBe(id);
 		expect(await accessibilityViolations(first)).toEqual([]);
+
 		await first.getByRole("button", { name: "Continue here" }).click();
 		await second.getByRole("heading", { name: "Your node has moved to another tab" }).waitFor();
 		expect(await idOf("Finn")).toBe(id);

@@ -68,12 +68,14 @@ test("a selection freezes the logs, but shows collapsed and late copies of its m
 		recordOf([received("PRIME", 1), ...pings]),
 		recordOf([]),
 	];
+
 	const view = new LogView();
 	view.update([sender, busy, late]);
 	view.select(sender, view.rowsOf(sender)[0]!);
 	late.addEntries("boot", 3, [received("PING", 5), received("PING", 5, { msg_originator: 3 }), received("PONG", 6)]);
 	expect(shownRows(busy, view).slice(6)).toEqual([10, "PING 5", 3, "PRIME 1"]);
 	expect(shownRows(late, view)).toEqual(["PING 5"]);
+
 	view.resume();
 	expect(shownRows(late, view)).toHaveLength(3);
 });
@@ -113,6 +115,7 @@ test("a prime's replay is dropped once all nodes that accepted it have started o
 	network.apply("state", { node: 0, state: { id: 1, reset: 7 } });
 	network.apply("state", { node: 1, state: { id: 2, key: "old", started: 8 } });
 	expect(network.finds).toHaveLength(1);
+
 	network.apply("state", { node: 1, state: { id: 2, key: "new", started: 9 } });
 	expect(network.finds).toEqual([]);
 });
@@ -141,6 +144,7 @@ test("real calls are judged by the rules, also if the function mistakes a new me
 	const call = (...actions: object[]) => ({
 		call: { peers: [2, 3], biggest_prime: 2, biggest_prime_sender: 1, actions },
 	});
+
 	const pong = { msg_type: "PONG", msg_id: 9, msg_forwarder: 1, msg_originator: 1, ttl: 0, data: null };
 	const answered = call({ do: "hear", peer: 2 }, { do: "remember" }, { do: "send", to: [2], message: pong });
 	const { entries } = recordOf([
@@ -166,6 +170,7 @@ test.each([
 ])("a PRIME with a known msg_id that goes to $peers with ttl $ttl was not skipped", ({ peers, ttl, should }) => {
 	const call = (...actions: object[]) => ({ peers, biggest_prime: 61, biggest_prime_sender: 1, actions });
 	const message = { msg_type: "PRIME", msg_id: 7, msg_forwarder: 1, msg_originator: 2, ttl, data: 61 };
+
 	// In Python, a dict with a list of ids for each originator yields "remember" only when it gets a new key.
 	const { entries } = recordOf([
 		received("PONG", 7, {
@@ -186,8 +191,10 @@ test("a message that arrives again after a restart or a reset of the node is new
 	const ping = received("PING", 7, { call: { peers: [2], biggest_prime: 2, biggest_prime_sender: 1, actions } });
 	const node = recordOf([ping]);
 	node.addEntries("second boot", 2, [ping, ping]);
+
 	const rules = [...checkCalls(node.entries).values()].map(({ mistake }) => mistake?.rule);
 	expect(rules).toEqual([undefined, undefined, "duplicate"]);
+
 	const afterReset = { ...ping, call: { ...ping.call, resets: 1 } };
 	expect(
 		[...checkCalls(recordOf([ping, afterReset]).entries).values()].flatMap(({ violations }) => violations),

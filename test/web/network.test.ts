@@ -75,6 +75,7 @@ describe("a node's state", () => {
 test("a note is shown once, until no node has reported it for 30 s", () => {
 	const notes = new RecentNotes();
 	const slow = readState({ hunt: { notes: ["Slow."] } });
+
 	const fast = readState({ hunt: { notes: [] } });
 	expect(notes.update([fast, fast], 0)).toEqual([]);
 	expect(notes.update([slow, slow], 10)).toEqual(["Slow."]);
@@ -144,9 +145,11 @@ describe("the network", () => {
 			network.apply("find", { ...find, exponent, found });
 		}
 		expect(network.finds.map(({ exponent }) => exponent)).toEqual([3, 5, 7]);
+
 		const samples = [1, 2, 3].map((at) => ({ at, squarings: [1, null, "x"] }));
 		for (const some of [samples.slice(0, 2), samples]) network.apply("pace", some);
 		expect(network.speeds).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
+
 		// The server was restarted with other nodes, so the primes of the former ones are dropped.
 		network.apply("nodes", [{ url: "http://another" }]);
 		expect(network.finds).toEqual([]);
@@ -156,6 +159,7 @@ describe("the network", () => {
 	test("learns a link from either end, which end dialled, and a cut link from the cluster", () => {
 		const network = createNetwork();
 		network.apply("cluster", { cut: [[1, 3]] });
+
 		for (const [index, links] of [
 			[{ peer: 2, direction: "accepted" }],
 			[{ peer: 1, direction: "dialled" }],
@@ -164,10 +168,12 @@ describe("the network", () => {
 			network.apply("reach", { node: index, reachable: true });
 			network.apply("state", { node: index, state: { id: index + 1, peers: {}, links } });
 		}
+
 		expect(network.links).toEqual([
 			{ key: "1-2", a: 1, b: 2, dialler: 2, isCut: false },
 			{ key: "1-3", a: 1, b: 3, dialler: null, isCut: true },
 		]);
+
 		network.apply("state", { node: 0, state: { id: 1, awake: false } });
 		expect(network.links[0]).toMatchObject({ a: 1, b: 2 });
 	});
@@ -182,8 +188,10 @@ describe("the network", () => {
 	test("remembers when a pause ended", () => {
 		const network = createNetwork();
 		expect(network.pausedUntil).toBe(0);
+
 		network.apply("cluster", { is_paused: true });
 		expect(network.pausedUntil).toBe(Number.POSITIVE_INFINITY);
+
 		const before = Date.now() / 1_000;
 		network.apply("cluster", { is_paused: false });
 		expect(network.pausedUntil).toBeGreaterThanOrEqual(before);
@@ -196,15 +204,20 @@ describe("the network", () => {
 		const condition = () => network.conditionOf(node!);
 		network.apply("cluster", { nodes: [{ id: 1, pid: 17, starts_at: null }] });
 		expect(condition()).toBe("unknown");
+
 		network.apply("reach", { node: 0, reachable: false, reason: "refused" });
 		expect(condition()).toBe("starting");
+
 		network.apply("state", { node: 0, state: { id: 1 } });
 		network.apply("reach", { node: 0, reachable: true });
 		expect(condition()).toBe("awake");
+
 		network.apply("reach", { node: 0, reachable: false, reason: "it ended the stream" });
 		expect(condition()).toBe("stopped");
+
 		network.apply("cluster", { nodes: [{ id: 1, pid: 18, starts_at: null }] });
 		expect(condition()).toBe("starting");
+
 		network.apply("cluster", { nodes: [{ id: 1, pid: null, starts_at: null, ended_at: 5 }] });
 		network.apply("reach", { node: 0, reachable: false, reason: "refused" });
 		expect(condition()).toBe("stopped");

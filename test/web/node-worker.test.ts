@@ -22,6 +22,7 @@ let status: NodeStatus;
 beforeEach(async () => {
 	page = new EventTarget();
 	const started = Promise.withResolvers<DriverDependencies>();
+
 	engine = new EventTarget();
 	[toEngine, toNode] = [[], []];
 	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
@@ -40,6 +41,7 @@ beforeEach(async () => {
 			return { status: () => ({ links: [] }) };
 		},
 	}));
+
 	// A static import would run before the stand-ins exist.
 	await vi.importActual("../../src/web/join/node-worker.ts");
 	vi.useFakeTimers();
@@ -103,11 +105,14 @@ test("from the second failure in a row the search is told after a pause, unless 
 		await perform("test");
 		await answer({ type: "failed", exponent, reason: "out of memory" });
 	};
+
 	await fail();
 	await fail();
 	expect(toNode).toHaveLength(1);
+
 	await vi.advanceTimersByTimeAsync(1_000);
 	expect(toNode).toHaveLength(2);
+
 	await fail();
 	await perform("cancel", "test");
 	await answer();
@@ -143,6 +148,7 @@ test("a claim gets its verdict although the search's run ends with a factor", as
 	handlers.check({ type: "check", exponent: 4_441 } as never);
 	await answer(FACTORED);
 	expect(toEngine).toMatchObject([{ factorFirst: true }, { factorFirst: false }]);
+
 	const result = { ...RESULT, exponent: 4_441, prime: false, res64: "9F1F41F723BD1D5F" };
 	await answer({ ...result, checksum: checksumOfResult(result) });
 	expect(toNode).toMatchObject([FACTOR_RESULT, { type: "verdict", verdict: "composite" }]);

@@ -126,6 +126,7 @@ describe("the page", skipFor(noBrowser), () => {
 			await expect
 				.poll(() => page.evaluate('document.querySelector(".tools").getBoundingClientRect().bottom'))
 				.toBeLessThan(720);
+
 			await press(5001);
 			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			await expect.poll(caption).toMatch(/all 4 nodes in \d+ ms\. .*9 messages; 6 .*duplicates/);
@@ -137,6 +138,7 @@ describe("the page", skipFor(noBrowser), () => {
 			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe(
 				"5002 Robinson, received it: start a rumour here",
 			);
+
 			await page
 				.locator(".summary-bar [role=status]", { hasText: /stop the rumour.*all 4 nodes/ })
 				.waitFor({ state: "attached" });
@@ -151,6 +153,7 @@ describe("the page", skipFor(noBrowser), () => {
 			await late.goto(`${network.dashboard.url}/#gossip`);
 			await late.getByText("4 nodes, fully connected").waitFor();
 			await late.getByRole("heading", { name: "found the prime" }).waitFor();
+
 			// A browser opens only six connections to a host, so all tabs share one event stream.
 			await expect.poll(() => streams.size).toBe(1);
 			await late.close();
@@ -160,19 +163,23 @@ describe("the page", skipFor(noBrowser), () => {
 			network.cluster.commands.length = 0;
 			await press(5002);
 			await expect.poll(() => network.fakes[1]?.commands).toEqual(["rumour null"]);
+
 			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 			await cut("5001-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await cut("5002-5003");
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await expect.poll(() => network.fakes[1]?.commands.length).toBe(3);
+
 			await cut("5003-5004");
 			await page.getByRole("heading", { name: "You cut off 5003 Riesel" }).waitFor();
 			await expect.poll(caption).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
+
 			await expect
 				.poll(() => page.locator("[data-node='5003']").getAttribute("aria-label"))
 				.toContain("5003 Riesel, missed it:");
 			await page.locator(".space-time .missed").waitFor({ state: "attached" });
+
 			for (const [index, link] of ["5001-5003", "5002-5003", "5003-5004"].entries()) {
 				await cut(link);
 				await expect.poll(() => network.fakes[1]?.commands.length).toBe(5 + index);
@@ -181,6 +188,7 @@ describe("the page", skipFor(noBrowser), () => {
 					.or(page.getByRole("heading", { name: "Can you stop the rumour?" }))
 					.waitFor();
 			}
+
 			const pairs = ["5001 5003", "5002 5003", "5003 5004"];
 			expect(network.cluster.commands).toEqual([
 				...pairs.map((pair) => `cut ${pair}`),
@@ -193,10 +201,12 @@ describe("the page", skipFor(noBrowser), () => {
 			await press(5003);
 			await page.locator("[data-node='5003'][aria-label*='sent it']").waitFor();
 			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
+
 			for (const heading of ["4 of 4", "3 of 4"]) {
 				await page.getByRole("button", { name: "Back to the previous node" }).click();
 				await page.getByRole("heading", { name: heading }).waitFor();
 			}
+
 			await page.getByRole("button", { name: "Forward to the next node" }).click();
 			await page.getByRole("heading", { name: "4 of 4" }).waitFor();
 			await page.getByRole("button", { name: "Replay" }).click();
@@ -204,15 +214,18 @@ describe("the page", skipFor(noBrowser), () => {
 			network.cluster.commands.length = 0;
 			await page.locator("[data-link]").first().focus();
 			await page.keyboard.press("ArrowRight");
+
 			const second = await page.evaluate<string>("document.activeElement.dataset.link");
 			await page.keyboard.press("Enter");
 			await expect.poll(() => network.cluster.commands).toEqual([`cut ${second.replace("-", " ")}`]);
+
 			// The second press restores the link only if the page knows that it is cut.
 			await page.locator(".health", { hasText: "1 link cut" }).waitFor();
 			await page.keyboard.press("Enter");
 			await expect
 				.poll(() => network.cluster.commands)
 				.toEqual(["cut", "mend"].map((verb) => `${verb} ${second.replace("-", " ")}`));
+
 			// Each press is followed by a rumour, which must not fall into the next test.
 			await expect.poll(() => network.fakes[2]?.commands.length).toBe(3);
 		});
@@ -225,6 +238,7 @@ describe("the page", skipFor(noBrowser), () => {
 			joinAt(inAnHour());
 			await later.waitFor();
 			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
+
 			network.fakes[0]?.set({ links, acquaintances: [] });
 			await later.waitFor({ state: "detached" });
 			joinAt(1);
@@ -242,6 +256,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.keyboard.press("ArrowRight");
 		await page.keyboard.press("Enter");
 		await expect.poll(() => commands).toEqual(["kill 5002"]);
+
 		await page.getByRole("button", { name: "start a rumour", exact: true }).click();
 		await page.getByRole("button", { name: "Add a node" }).click();
 		await expect.poll(() => commands).toEqual(["kill 5002", "add"]);
@@ -253,12 +268,15 @@ describe("the page", skipFor(noBrowser), () => {
 		network.find(607, 5003, Date.now() / 1_000 - 10);
 		await page.getByRole("button", { name: "Back to the primes" }).click();
 		await page.getByRole("heading", { name: "5003 Riesel found the prime two to the power of 607, minus 1" }).waitFor();
+
 		const caption = page.locator(".caption");
 		expect(await caption.innerText()).not.toContain("all 0");
 		await expect.poll(() => caption.innerText()).toContain("All 4 agree");
 		await expect.poll(() => page.locator(".ring .node.informed:not(.unconfirmed)").count()).toBe(4);
+
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.getByRole("heading", { name: /power of 521,/ }).waitFor();
+
 		// A node that was reset has forgotten the prime.
 		const { biggest_prime } = network.fakes[3]!.current;
 		network.fakes[3]?.set({ biggest_prime: 2 });
@@ -273,6 +291,7 @@ describe("the page", skipFor(noBrowser), () => {
 		const now = Date.now() / 1_000;
 		const [fake, ...others] = network.fakes;
 		for (const other of others) other.set({ peers: {} });
+
 		fake?.set({ peers: { 5002: inAnHour(), 5003: now - 7 } });
 		await show("gossip");
 		await page.locator(".aside", { hasText: /5003 Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
@@ -282,6 +301,7 @@ describe("the page", skipFor(noBrowser), () => {
 			peers: { 5002: inAnHour() },
 			acquaintances: [acquaintance(5003, { heard: inAnHour(), evicted: inAnHour() })],
 		});
+
 		await card(0).locator("[data-gone='5003'] s", { hasText: "5003" }).waitFor();
 		await show("gossip");
 		await page.locator(".aside", { hasText: /5003 Riesel .* dropped it/ }).waitFor();
@@ -307,8 +327,10 @@ describe("the page", skipFor(noBrowser), () => {
 		for (const fake of network.fakes.slice(0, 2)) {
 			fake.set({ links: [linkTo(5999)], acquaintances: [acquaintance(5999, { faults })] });
 		}
+
 		await show("nodes");
 		await open(5999);
+
 		const foreign = page.locator("#foreign-5999");
 		await foreign.getByText("connected", { exact: true }).waitFor();
 		await foreign.getByText("5001 Cole and 5002 Robinson", { exact: true }).waitFor();
@@ -317,6 +339,7 @@ describe("the page", skipFor(noBrowser), () => {
 			expect.stringMatching(/^a line that is not JSON 2 times, last at/),
 			expect.stringMatching(/^a field is missing or invalid: ttl 6 times, last at/),
 		]);
+
 		network.fakes[0]?.log(pingEntry(2, 5999, 5001));
 		await foreign.locator(".row", { hasText: "\u2192 5001" }).first().waitFor();
 		await show("gossip");
@@ -324,9 +347,11 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
 		await show("nodes");
 		await open(5999);
+
 		for (const fake of network.fakes.slice(0, 2)) {
 			fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
 		}
+
 		await foreign.getByText("gone", { exact: true }).waitFor();
 		await foreign.getByText("nobody; evicted by 5001 Cole and 5002 Robinson").waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
@@ -354,6 +379,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.locator(".health", { hasText: "all messages held" }).waitFor();
 		await page.getByRole("button", { name: "Deliver held" }).click();
 		await expect.poll(() => commands).toEqual(["pause", "step"]);
+
 		await page.getByRole("button", { name: "Resume" }).click();
 		await expect.poll(() => commands).toEqual(["pause", "step", "resume"]);
 	});
@@ -371,6 +397,7 @@ describe("the page", skipFor(noBrowser), () => {
 				}
 				fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
 			}
+
 			await show("nodes");
 			await page.getByLabel("other messages").check();
 			await card(3).locator(".row", { hasText: "+ 143 HAVE" }).first().waitFor();
@@ -388,6 +415,7 @@ describe("the page", skipFor(noBrowser), () => {
 				.filter({ hasText: /PRIME 1279.*ttl 2/ })
 				.first()
 				.click();
+
 			await page.getByRole("link", { name: "Replay" }).click();
 			await page
 				.getByRole("heading", { name: "5004 Hurwitz found the prime two to the power of 1,279, minus 1" })
@@ -406,16 +434,20 @@ describe("the page", skipFor(noBrowser), () => {
 			const log = card(3).getByRole("listbox");
 			await log.press("ArrowDown");
 			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
+
 			// The arrow keys pass the collapsed rows without expanding them.
 			for (let press = 0; press < 7; press++) await page.keyboard.press("ArrowDown");
 			await log.locator(".row.active", { hasText: "PRIME" }).waitFor();
 			await page.keyboard.press("Home");
 			await page.keyboard.press("ArrowRight");
 			for (let press = 0; press < 14; press++) await page.keyboard.press("ArrowDown");
+
 			const active = await log.getAttribute("aria-activedescendant");
 			await expect.poll(() => page.locator(`#${active}`).innerText()).toContain("130 journals");
+
 			await page.getByText("how much of each node").waitFor();
 			expect(await log.getByText("newer").count()).toBe(0);
+
 			await page.keyboard.press("Escape");
 			await log.getByText("newer").waitFor();
 			expect(await log.locator("button, a, [tabindex='0']").count()).toBe(0);
@@ -434,6 +466,7 @@ describe("the page", skipFor(noBrowser), () => {
 			eta: 4,
 			purpose: "search" as const,
 		};
+
 		const reservations = [
 			{ exponent: 77_232_931, key: "absent", done: 0.412, last_seen: Date.now() / 1_000 - 3 * 86_400 },
 		];
@@ -449,6 +482,7 @@ describe("the page", skipFor(noBrowser), () => {
 		for (const other of network.fakes.slice(1)) other.set({ search: { ...IDLE, mode: "alone", testing: [] } });
 		two?.sleep();
 		await show("search");
+
 		await page.getByRole("heading", { name: /^About 5,000,012 exponents left/ }).waitFor();
 		await page.getByText("Next result in 4 days").waitFor();
 		await page.locator(".caption", { hasText: /5004 Hurwitz found .*1,279, minus 1 .* ago/ }).waitFor();
@@ -459,9 +493,11 @@ describe("the page", skipFor(noBrowser), () => {
 			.waitFor();
 		await page.locator(".reservations tr", { hasText: /77,232,931.*key absent.*41.20 %.*3 days ago/ }).waitFor();
 		await page.getByText("Idle: 5002 Robinson (asleep).").waitFor();
+
 		const progress = await page.locator("dl.progress").innerText();
 		for (const fact of ["9,227", "42", "2, being retested"]) expect(progress).toContain(fact);
 		await expect.poll(() => page.locator(".strip circle.prime-mark").count()).toBe(1);
+
 		const description = await page.locator(".strip .sr-only").innerText();
 		expect(description).toContain(
 			"100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed",
@@ -477,6 +513,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("search");
 		await page.getByText(/has verified 1 of the results itself. It relies on other nodes' reports for 442/).waitFor();
 		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
+
 		await show("nodes");
 		await card(0).getByText("86,243 (by 5003 Riesel)").waitFor();
 		await card(0).getByText("More fields").click();
@@ -489,14 +526,17 @@ describe("the page", skipFor(noBrowser), () => {
 		network.fakes[1]?.set({ name: "a-name-without-any-end-".repeat(10), awake: false });
 		await show("gossip");
 		await page.locator("[data-node='5002']", { hasText: "asleep" }).waitFor();
+
 		for (const colorScheme of ["light", "dark"] as const) {
 			await page.emulateMedia({ colorScheme });
 			for (const view of ["gossip", "search", "nodes"]) {
 				await show(view);
+
 				// Light and dark mode differ only in colours.
 				const rules = colorScheme === "dark" ? ["color-contrast"] : undefined;
 				expect(await accessibilityViolations(page, rules), `${view}, ${colorScheme}`).toEqual([]);
 				if (colorScheme === "dark") continue;
+
 				for (const width of [360, 980, 2_200, 1_280]) {
 					await page.setViewportSize({ width, height: 900 });
 					await expect
@@ -523,9 +563,11 @@ describe("the page", skipFor(noBrowser), () => {
 			biggest_prime: "7",
 			name: 5,
 		} as never);
+
 		for (const entry of [null, 5, [], { msg_type: 7 }, { msg_type: "PRIME", data: "x", ttl: -1e99 }]) {
 			two?.log(entry as never);
 		}
+
 		await show("nodes");
 		await card(0).getByRole("heading", { name: HOSTILE }).waitFor();
 		await card(0)
@@ -533,6 +575,7 @@ describe("the page", skipFor(noBrowser), () => {
 			.waitFor({ state: "attached" });
 		await card(0).locator(".row.fault", { hasText: HOSTILE }).waitFor();
 		await card(1).getByRole("heading", { name: "5002" }).waitFor();
+
 		for (const view of ["gossip", "search"]) await show(view);
 		expect(await page.locator("img").count()).toBe(0);
 		expect(await page.evaluate("globalThis.pwned")).toBeUndefined();
@@ -543,11 +586,13 @@ describe("the page", skipFor(noBrowser), () => {
 		const small = await startFakeNetwork({ nodes: 4, finds: 1 });
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5002, data: 3, ttl: 2 };
 		for (const peer of [5_998, 5_999]) small.fakes[1]?.log({ ...pingEntry(0, 5002, peer, false), ...copy });
+
 		const found = small.fakes[1]?.current.discoveries[0]?.timestamp ?? 0;
 		// A new link starts with the same prime. That does not count as another copy.
 		const greeting = { ...copy, ttl: 0, timestamp: found + 1 };
 		small.fakes[1]?.log({ ...pingEntry(0, 5002, 5001, false), ...greeting });
 		small.fakes[0]?.log({ ...pingEntry(0, 5002, 5001), ...greeting, duplicate: true });
+
 		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await page.locator(".space-time text", { hasText: "5999" }).waitFor();
@@ -560,13 +605,17 @@ describe("the page", skipFor(noBrowser), () => {
 		const small = await startFakeNetwork({ nodes: 4, finds: 0 });
 		const now = Date.now() / 1_000;
 		small.find(5, 5001, now - 60);
+
 		const [finder, ...others] = small.fakes.toReversed();
 		finder?.set({ discoveries: [...finder.current.discoveries, { exponent: 3, finder: 5004, timestamp: now - 20 }] });
+
 		const copy = { msg_type: "PRIME", msg_id: 3, msg_originator: 5004, data: 3, ttl: 0, timestamp: now - 19.9 };
 		for (const other of others) other.log({ ...pingEntry(0, 5004, 5004, true), ...copy });
+
 		for (const fake of small.fakes) {
 			fake.set({ search: { ...IDLE, tests_per_second: 3, network_tests_per_second: 20 } });
 		}
+
 		await page.goto(small.dashboard.url);
 		await show("gossip");
 		await page.getByRole("heading", { name: /filled a gap .*power of 3,/ }).waitFor();
@@ -575,6 +624,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.getByRole("button", { name: "Newer" }).click();
 		await page.locator(".caption", { hasText: /1 of 4 agree.* larger prime/ }).waitFor();
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
+
 		await show("search");
 		await page.getByRole("heading", { name: "12 results per second" }).waitFor();
 		small.fakes[0]?.set({ acquaintances: [acquaintance(77)], links: [linkTo(77)] });
@@ -592,19 +642,23 @@ describe("the page", skipFor(noBrowser), () => {
 			startClusterHttp({ host: "127.0.0.1", port, nodes: [{ url: `http://127.0.0.1:${nodePort}`, port: 5001 }] });
 		let [node, server] = [await serveNode(), await serve()];
 		await page.goto(`${server.url}/#nodes`);
+
 		await card(0).getByText("awake", { exact: true }).waitFor();
 		await node.close();
 		await card(0).getByText("Not responding").waitFor();
 		await page.locator(".health", { hasText: "stopped" }).waitFor();
+
 		// A page that is opened now gets the node's name from the server.
 		await page.reload();
 		expect(await card(0).getByRole("button", { name: "Sleep 5001 Cole" }).isDisabled()).toBe(true);
+
 		await show("gossip");
 		await page.locator("[data-node='5001']", { hasText: "5001 Cole stopped" }).waitFor();
 		await show("nodes");
 		node = await serveNode();
 		await card(0).getByText("awake", { exact: true }).waitFor();
 		fake.log(pingEntry(1, 5002, 5001));
+
 		await card(0).locator(".row", { hasText: "PING" }).waitFor();
 		await server.close();
 		await page.getByText("the dashboard server is not responding").waitFor();
@@ -612,6 +666,7 @@ describe("the page", skipFor(noBrowser), () => {
 		server = await serve();
 		await page.getByText("5001 Cole has no peers").waitFor();
 		await expect.poll(() => card(0).locator(".row").count()).toBe(2);
+
 		const failure = { source: "configured", state: "failed", peer: null, last_seen: null, cause: "refused" } as const;
 		fake.set({ addresses: [{ ...failure, address: "lab2:5001", hint: "it was refused" }] });
 		await show("gossip");

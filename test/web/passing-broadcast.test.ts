@@ -11,12 +11,14 @@ function visitor() {
 	let id = 0;
 	const prime = (originator: number, exponent: number, ttl: number) =>
 		({ msg_type: "PRIME", msg_id: ++id, msg_forwarder: 2, msg_originator: originator, ttl, data: exponent }) as const;
+
 	/** Returns whether the message counts as a new broadcast. */
 	const receive = (originator: number, exponent: number, ttl: number, now = LATER): boolean => {
 		const before = broadcasts.latest;
 		broadcasts.onReceived(prime(originator, exponent, ttl), false, [2_203], now);
 		return broadcasts.latest !== before;
 	};
+
 	broadcasts.onReceived({ ...prime(2, 2, 0), msg_type: "PONG", data: null }, false, [], 0);
 	return { broadcasts, receive };
 }

@@ -13,7 +13,9 @@ import { skipFor } from "../helpers/skip.ts";
 
 describe("a refused page", skipFor(noBrowser), () => {
 	let browser: Browser;
-	beforeAll(async () => void (browser = await launch()));
+	beforeAll(async () => {
+		browser = await launch();
+	});
 	afterAll(() => browser.close());
 
 	async function serve(port: number, options: object) {
@@ -51,6 +53,7 @@ describe("a refused page", skipFor(noBrowser), () => {
 	test("asks for the new password after it has changed", async () => {
 		const port = await freePorts();
 		const first = await serve(port, { password: new Password("old") });
+
 		const httpCredentials = { username: "me", password: "old" };
 		const { page } = await openPage(browser, `${first.url}/#nodes`, { httpCredentials });
 		await page.getByRole("button", { name: "Sleep" }).waitFor();

@@ -21,6 +21,7 @@ test("the command overwrites an earlier page, and no other file", async () => {
 	await writePage();
 	const other = join(folder, "notes.html");
 	writeFileSync(other, "mine");
+
 	const refused = bed.run(["page", other]);
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("already exists and was not written by this command");
@@ -29,6 +30,7 @@ test("the command overwrites an earlier page, and no other file", async () => {
 test("beside somebody else's pyodide.js, the page is written and has no Python", async () => {
 	const site = bed.folder();
 	writeFileSync(join(site, "pyodide.js"), "mine");
+
 	const command = bed.run(["page", join(site, "gossip.html")]);
 	expect((await command.ended).code).toBe(0);
 	expect(command.stderr).toMatch(/Python will not be available in the exercise: .*pyodide\.js already exists/);
@@ -118,18 +120,23 @@ describe("the page, opened from the disk,", skipFor(noBrowser), () => {
 		const tryFunction = async (change: (solved: string) => string) => {
 			await openAt("#exercise");
 			await page.getByLabel("Examples").selectOption("solved");
+
 			const editor = page.getByRole("textbox", { name: "respond" });
 			// The editor shows the example only after the next frame.
 			await expect.poll(() => editor.inputValue()).toBe(solutionOf("js"));
+
 			await editor.fill(change(await editor.inputValue()));
 			await page.getByRole("link", { name: "try to stop a rumour" }).click();
 		};
+
 		await tryFunction((solved) => solved);
 		await heading("Can you stop the rumour?");
 		expect(await page.getByRole("checkbox", { name: "Every node runs your function" }).isChecked()).toBe(true);
+
 		await tryFunction((solved) => solved.replace("to: others", "to: []"));
 		await heading("4 of 12");
 		expect(await caption()).toContain("no node passed it on");
+
 		await tryFunction((solved) => solved.replace("to: others", "to: nobody"));
 		await page
 			.getByRole("alert")

@@ -47,21 +47,25 @@ test("false results of a tampered tab are refuted, no node accepts its primes, a
 		nice: 0,
 		"data-dir": folder,
 	};
+
 	// The browser starts first, so that the nodes do not finish the range before Mallory joins.
 	const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
 	const cluster = new DaemonProcess([
 		"cluster",
 		...Object.entries(options).map(([name, value]) => `--${name}=${value}`),
 	]);
+
 	const states = (): Promise<NodeState[]> =>
 		Promise.all(
 			[first, first + 1].map(
 				async (node) => (await (await fetch(`http://127.0.0.1:${http}/${node}/state`)).json()) as NodeState,
 			),
 		);
+
 	try {
 		await until("visitors are served", async () => (await fetch(tampered.url)).ok);
 		await openPage(browser, `${tampered.url}?name=Mallory`);
+
 		const key = await until("Mallory has joined", async () =>
 			(await states())
 				.flatMap(({ links }) => links)
@@ -72,6 +76,7 @@ test("false results of a tampered tab are refuted, no node accepts its primes, a
 			(await states()).every(({ search }) => search.standing.some((one) => one.key === key && one.state === "wrong")),
 		);
 		await until("the range is done", async () => (await states()).every(({ search }) => search.frontier === null));
+
 		for (const { discoveries, search } of await states()) {
 			expect(discoveries.map(({ exponent }) => exponent).toSorted((one, other) => one - other)).toEqual([4_253, 4_423]);
 			expect(search.settled.disputed).toBe(0);

@@ -45,8 +45,10 @@ function memberOf(owner: Identifier | undefined, name: string): Identifier | und
 export function tooNewInScript(script: string, isEmbedded = false): string[] {
 	const { program, errors } = parseSync("bundle.js", script, { sourceType: "module", preserveParens: false });
 	if (errors.length > 0 && !isEmbedded) throw new Error(errors[0]!.message);
+
 	const [found, handled, embedded] = [new Set<string>(), new Set<string>(), new Set<string>()];
 	const textOf = ({ start, end }: ESTree.Node): string => script.slice(start, end);
+
 	const onGlobal = (node: ESTree.Node, member?: string): void => {
 		if (node.type !== "Identifier" || node.name.length < MIN_GLOBAL_LENGTH) return;
 		const { name } = node;
@@ -57,16 +59,22 @@ export function tooNewInScript(script: string, isEmbedded = false): string[] {
 			found.add(`${name}.${member}`);
 		}
 	};
+
 	const onText = (text: unknown): void => {
 		if (typeof text !== "string" || text.length < MIN_EMBEDDED_SCRIPT_LENGTH) return;
 		for (const feature of tooNewInScript(text, true)) embedded.add(feature);
 	};
+
 	new Visitor({
 		MemberExpression: ({ object, property, computed }) => onGlobal(object, computed ? undefined : textOf(property)),
 		CallExpression: ({ callee, optional }) => (optional ? void handled.add(textOf(callee)) : onGlobal(callee)),
 		NewExpression: ({ callee }) => onGlobal(callee),
-		UnaryExpression: ({ operator, argument }) => void (operator === "typeof" && handled.add(textOf(argument))),
-		AssignmentExpression: ({ left }) => void handled.add(textOf(left)),
+		UnaryExpression: ({ operator, argument }) => {
+			if (operator === "typeof") handled.add(textOf(argument));
+		},
+		AssignmentExpression: ({ left }) => {
+			handled.add(textOf(left));
+		},
 		Literal: ({ value }) => onText(value),
 		TemplateElement: ({ value }) => onText(value.cooked),
 	}).visit(program);
@@ -81,11 +89,13 @@ export function tooNewInSources(tsconfig: string): string[] {
 	const owners = Object.values(INTERFACES) as Identifier[];
 	const suspects = new Set(owners.flatMap((owner) => Object.keys(owner).filter((member) => isTooNew(owner[member]))));
 	const compiler = new API();
+
 	try {
 		const { program, checker } = compiler.createSnapshot({ openProjects: [tsconfig] }).getProjects()[0]!;
 		const featureOf = ({ expression, name }: PropertyAccessExpression, libraries: RegExp): string[] => {
 			const symbol = checker.getSymbolAtLocation(name);
 			if (symbol?.declarations.some(({ path }) => libraries.test(path)) !== true) return [];
+
 			// MDN lists a member of a mixin, such as CanvasState, under the interfaces that include it.
 			const receiver = checker.getNonNullableType(checker.getTypeAtLocation(expression))?.getSymbol()?.name;
 			const names = [symbol.getParent()?.name, receiver].map((owner = "") => owner.replace(/^Readonly|Object$/, ""));

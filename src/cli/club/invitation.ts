@@ -75,10 +75,12 @@ export async function readInvitationFile(path: string): Promise<Invitation> {
 	if (kind !== null && !hasInvitation(text)) {
 		throw new CommandError(`${path} is ${kind}, and contains no readable invitation: ${remedy}`);
 	}
+
 	const invitation = parseInvitation(text, kind === null ? undefined : `${path} is ${kind}; ${remedy}`);
 	const json = unpack(bodiesIn(text)[0]!);
 	const isAnother = (body: string): boolean => attempt(() => unpack(body), json) !== json;
 	if (alternatives.some((each) => attempt(() => bodiesIn(each), []).some(isAnother))) throw differentInvitations();
+
 	return invitation;
 }
 
@@ -128,6 +130,7 @@ function bodiesIn(text: string): string[] {
 		// Strip what email adds: quote markers, whitespace and quoted-printable escapes.
 		bodies.push(body.replaceAll(/=(?:3D|20)?|[^A-Za-z\d+/=]+/g, ""));
 	}
+
 	return bodies.sort((a, b) => b.length - a.length);
 }
 
@@ -140,11 +143,13 @@ function unpack(body: string): string {
 		if ((error as NodeJS.ErrnoException).code !== "ERR_BUFFER_TOO_LARGE") throw error;
 		throw overLimit(`${MAX_JSON_MIB} MiB when unpacked`);
 	}
+
 	const hasTooManyValues =
 		occursMoreThan(json, "{", MAX_FACTS + 1) ||
 		occursMoreThan(json, "[", MAX_OTHER_VALUES) ||
 		occursMoreThan(json, ",", MAX_FACTS * MAX_FIELDS_PER_FACT + MAX_OTHER_VALUES);
 	if (hasTooManyValues) throw tooManyFacts();
+
 	return json.toString();
 }
 
@@ -169,6 +174,7 @@ function readFields(value: unknown): Invitation {
 	if (keyBytes === undefined) throw new Error("no network key");
 	if (!Array.isArray(facts)) throw new Error("invalid lists");
 	if (facts.length > MAX_FACTS) throw tooManyFacts();
+
 	const from = parse.integer(2, LARGEST_EXPONENT)(fields["from"]);
 	const to = fields["to"] === null ? null : parse.integer(from, LARGEST_EXPONENT)(fields["to"]);
 	const readExponent = parse.integer(from, to ?? LARGEST_EXPONENT);
@@ -196,8 +202,10 @@ function readFact(value: unknown, readExponent: parse.Parser<number>): Fact {
 	const { exponent: given, factor, bits = 0, b1 = 0, b2 = 0, isComposite, kind, res64 } = fieldsOf(value);
 	const exponent = readExponent(given);
 	if (!isCount(bits) || !isCount(b1) || !isCount(b2)) throw new Error("invalid bounds");
+
 	const hasFactor = typeof factor === "string" && factor.length <= MAX_FACTOR_DIGITS;
 	if (hasFactor && !(/^[1-9]\d*$/.test(factor) && dividesMersenne(exponent, factor))) throw new Error("a false factor");
+
 	const hasResidue = (kind === "LL" || kind === "PRP") && typeof res64 === "string" && /^[0-9A-F]{16}$/.test(res64);
 	return {
 		exponent,

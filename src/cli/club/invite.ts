@@ -88,12 +88,15 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 		const lines = [
 			`wrote ${file}, with the network's key and ${facts.length} ${facts.length === 1 ? "entry" : "entries"} from imported lists`,
 		];
-		if (earlier !== undefined) lines.push(`It continues the club that searched ${describeRange(earlier)}.`);
-		else if (ofFolder !== undefined) {
+		if (earlier !== undefined) {
+			lines.push(`It continues the club that searched ${describeRange(earlier)}.`);
+		} else if (ofFolder !== undefined) {
 			lines.push(
 				`It is for a DIFFERENT club from the one in ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and rerun this command with --network-key ${join(dataDir, KEY_FILE)}`,
 			);
-		} else lines.push(given.has("network-key") ? "It is for the network that has this key." : "It starts a new club.");
+		} else {
+			lines.push(given.has("network-key") ? "It is for the network that has this key." : "It starts a new club.");
+		}
 		lines.push(`Members connect ${describeMeeting(meeting)}.`);
 		if (earlier !== undefined && describeMeeting(earlier) !== describeMeeting(meeting)) {
 			lines.push(`This has changed: until they join with this file, they connect ${describeMeeting(earlier)}.`);
@@ -135,9 +138,11 @@ function describeMeeting({ network, peers, bootstrap, usesDht }: Meeting): strin
 function joinedInvitation(dataDir: string): Invitation | undefined {
 	const copy = join(dataDir, COPY_FILE);
 	if (!existsSync(copy)) return undefined;
+
 	const text = readTextSync(copy);
 	const invitation = attempt(() => parseInvitation(text), undefined);
 	if (invitation !== undefined) return invitation;
+
 	throw new CommandError(`${copy} is damaged, so its club is unknown: join with the invitation again, or delete it`);
 }
 
@@ -148,6 +153,7 @@ function importedFacts(dataDir: string, from: number, to: number | null): Invita
 	const facts = store?.facts(from, last, MAX_FACTS + 1) ?? [];
 	store?.close();
 	if (facts.length <= MAX_FACTS) return facts;
+
 	throw new UsageError(
 		`the lists have more than ${MAX_FACTS.toLocaleString("en")} entries in this range, the limit for an invitation: use a lower --to`,
 	);

@@ -44,6 +44,7 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		const invitation = await readInvitationFile(argv.file);
 		const config = { ...withOwnDataDir(configOf(invitation, argv)), timerScale };
 		checkNode(config);
+
 		const isJob = config.job !== null;
 		// Each job gets its own folder, because different hosts must not share the database of imported lists.
 		const folder = isJob ? join(config["data-dir"], `node-${config.job}`) : config["data-dir"];
@@ -51,6 +52,7 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		// A service reads the stored copy. Otherwise it is stored once the node runs, so that a refused start neither ties
 		// the folder to this club nor replaces the invitation of a running node.
 		if (argv.service) store();
+
 		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
 		await runOrInstall(service, argv, async (onState) => {
 			const storeAndReport: OnState = (state) => {
@@ -83,6 +85,7 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 	if (bootstrap.length > 0) texts["dht-bootstrap"] = bootstrap;
 	for (const [name, { text }] of gatherOptions(JOIN_OPTIONS, argv, process.env)) texts[name] = text;
 	if ("job" in texts) texts["name"] ??= `job-${String(texts["job"])}`;
+
 	const secrets = readSecrets(JOIN_OPTIONS, argv, process.env);
 	if (!("network-key" in texts)) secrets["network-key"] = parseNetworkKey(key);
 	return readConfig(JOIN_OPTIONS, texts, {}, secrets);
@@ -106,11 +109,13 @@ async function importInvitation(invitation: Invitation, dataDir: string, listsDi
 		);
 	}
 	if (earlierKey !== undefined && read(COPY_FILE) === copy) return () => {};
+
 	makeFolder(dataDir);
 	if (invitation.facts.length > 0) {
 		const store = new KnownStore(listsDir);
 		await store.add("invitation", Math.floor(Date.now() / 1_000), invitation.facts).finally(() => store.close());
 	}
+
 	return () => {
 		write(KEY_FILE, invitation.key);
 		write(COPY_FILE, copy);

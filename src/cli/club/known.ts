@@ -39,14 +39,19 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 		checkRange(config);
 		const folder = listsFolder(config);
 		makeFolder(folder);
+
 		const store = new KnownStore(folder);
 		try {
-			for (const path of file) for await (const list of listsIn(path)) await importList(store, list, config);
+			for (const path of file) {
+				for await (const list of listsIn(path)) await importList(store, list, config);
+			}
 		} finally {
 			store.close();
 		}
+
 		const shared = sharedFolderOf(config);
 		if (shared === undefined || hostFoldersIn(shared).length === 0) return;
+
 		const note =
 			folder === shared
 				? "other machines that share this folder copy the lists when their nodes start: restart those nodes"
@@ -70,9 +75,14 @@ async function importList(
 	const parser = new ListParser(from, to ?? Number.POSITIVE_INFINITY);
 	const importedCounts = new Map<string, number>();
 	const skippedCounts = new Map<string, number>();
-	const count = (counts: Map<string, number>, kind: string): void => void counts.set(kind, (counts.get(kind) ?? 0) + 1);
+
+	const count = (counts: Map<string, number>, kind: string): void => {
+		counts.set(kind, (counts.get(kind) ?? 0) + 1);
+	};
+
 	let firstInvalid: string | undefined;
 	let firstSkipped: string | undefined;
+
 	const checkFormat = (): void => {
 		const start = parser.unknownFormat?.slice(0, 80);
 		if (start !== undefined) {
@@ -81,6 +91,7 @@ async function importList(
 			);
 		}
 	};
+
 	async function* facts(): AsyncGenerator<Fact> {
 		let lines = 0;
 		for await (const line of list.lines) {
@@ -97,13 +108,16 @@ async function importList(
 				yield fact;
 			}
 		}
+
 		checkFormat();
 	}
+
 	await store.add(list.name, Math.floor(Date.now() / 1_000), facts());
 	const format = (counts: Map<string, number>): string =>
 		[...counts].map(([kind, number]) => `${kind}: ${number.toLocaleString("en")}`).join(", ");
 	const skipped = skippedCounts.size > 0 ? `; skipped: ${format(skippedCounts)}` : "";
 	process.stdout.write(`${list.name}: ${format(importedCounts) || "nothing to import"}${skipped}\n`);
+
 	const example = firstInvalid ?? firstSkipped;
 	if (example !== undefined) process.stderr.write(`${list.name}: ${example}\n`);
 }

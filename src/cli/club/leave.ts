@@ -44,6 +44,7 @@ export const leaveCommand = defineCommand(LEAVE_OPTIONS, {
 		// Beside a node, `work` is meant only if --dir names it.
 		const ofNodes = isWorkNamed ? [] : await deliver(selection, request);
 		if (ofNodes.length > 0 || argv["data-dir"] !== undefined) return report(selection, ofNodes, OTHER_FOLDER_HINT);
+
 		const chosen = selection.chosen.filter(({ kind }) => kind === "work");
 		const ofWork = await deliver({ ...selection, chosen }, request, { includesWork: true });
 		report(selection, ofWork, request.undo ? NOT_LEAVING_HINT : NOT_RUNNING_HINT);
@@ -75,11 +76,13 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT cancels the test");
 		const selection = await select(config);
 		if (takesOver && !/^M?[\d,]+$/i.test(text)) return report(selection, await takeOver(selection, text));
+
 		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
 			source: "exponent",
 			text: text.replace(/^M|,/gi, ""),
 		});
 		if (takesOver) return report(selection, await takeOver(selection, exponent));
+
 		const isAnyRunning = selection.runningNodes.length > 0;
 		report(selection, isAnyRunning ? await askNodes(selection, { command: "drop", exponent, undo }) : []);
 	},
@@ -94,6 +97,7 @@ async function takeOver({ runningNodes }: Selection, target: number | string): P
 		}),
 	);
 	candidates.sort((a, b) => Number(a.isPaused) - Number(b.isPaused) || a.testsLeft - b.testsLeft);
+
 	const refusals = new Map<string, Answer>();
 	for (const { name, folder } of candidates) {
 		const answer = await ask(folder, { command: "take-over", target });
@@ -101,6 +105,7 @@ async function takeOver({ runningNodes }: Selection, target: number | string): P
 		if (answer.isRefused !== true || answer.isFinal === true) return [shown];
 		refusals.set(answer.lines.join(), shown);
 	}
+
 	return [...refusals.values()];
 }
 

@@ -39,8 +39,10 @@ export async function readSavedText(bytes: Buffer, isWanted: (text: string) => b
 	const start = bytes.toString("latin1", 0, 8);
 	const binary = [...BINARY_FORMATS].find(([signature]) => start.startsWith(signature));
 	if (binary !== undefined) return { kind: binary[1], text: "" };
+
 	const text = decode(bytes);
 	if (!MAIL_HEADER.test(text)) return withoutMarkup(text);
+
 	const raw = withoutMarkup(text).text;
 	const alternatives = [raw];
 	const parts = await mailParts(text, isWanted, alternatives);
@@ -65,10 +67,12 @@ async function mailParts(
 		// Skip an email that exceeds the parser's limits on headers or nesting.
 		const mail = await PostalMime.parse(message).catch(() => null);
 		if (mail === null) continue;
+
 		const { text = "", html = "", attachments } = mail;
 		const ofHtml = htmlToText(html);
 		alternatives.push(ofHtml);
 		parts.push(isWanted(text) ? text : ofHtml);
+
 		for (const { content, mimeType } of attachments) {
 			const attached = typeof content === "string" ? content : decode(new Uint8Array(content));
 			const isMail = mimeType === "message/rfc822" && depth < MAX_ATTACHED_MAILS;
@@ -79,6 +83,7 @@ async function mailParts(
 			);
 		}
 	}
+
 	return parts;
 }
 

@@ -47,9 +47,11 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 	const { host, port } = parseAddress(peer)!;
 	if (port !== ownPort) return false;
+
 	const ownNames = ["localhost", hostname().toLowerCase().split(".")[0]];
 	const isSharedName = isName(host) && !ownNames.includes(host.split(".")[0]);
 	if (isSharedName) return false;
+
 	const found = await resolveName(host).catch(() => []);
 	return found.some(({ address }) => isLoopback(address) || ownAddresses().includes(address));
 }

@@ -32,15 +32,18 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;
 		process.stderr.write(`${processor}, Node ${process.versions.node}, ${plural(threads, "thread")}\n`);
+
 		const rows: BenchRow[] = [];
 		const onRow = (row: BenchRow): void => {
 			rows.push(row);
 			if (json) return;
+
 			const { exponent, length, msPerIteration } = row;
 			const transform = length % 1024 === 0 ? `${length / 1024}K` : String(length);
 			const times = [testSeconds(row), row.factoringSeconds].map(shortTime);
 			process.stdout.write(tableLine(String(exponent), transform, row.kernel, msPerIteration.toPrecision(3), ...times));
 		};
+
 		const onKernels = ({ kernels, refused }: KernelReport): void => {
 			process.stderr.write(
 				[`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"),
@@ -51,9 +54,11 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 				);
 			}
 		};
+
 		await bench({ exponents, threads, kernel }, onRow, onKernels).catch((error: Error) => {
 			throw new CommandError(`bench: ${error.message}`);
 		});
+
 		const results = rows.map((row) => ({
 			...row,
 			days: testSeconds(row) / 86_400,

@@ -56,6 +56,7 @@ async function runTask<Result>(
 		progress?.log(`${subject}: interrupted; run the same command to resume from the last save, if there is one`);
 		return undefined;
 	}
+
 	const [sentence, line] = report(result);
 	progress?.log(sentence);
 	process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -112,20 +113,24 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		const exponent = parseTestableExponent(argv.exponent);
 		const { type: kind, threads, nice, kernel } = config;
 		const dataDir = dataDirOfTask(config, (folder) => hasBegun(folder, exponent, kind.toLowerCase()));
+
 		/** The iteration at which to stop, if only part of the test is wanted. */
 		const interim = config.iterations ?? undefined;
 		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
 		if (interim !== undefined && interim > totalIterations) {
 			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: use a smaller number`);
 		}
+
 		const hasProof = kind === "PRP" && interim === undefined;
 		if (!hasProof) {
 			const reason = "only a complete test with --type prp can have a proof";
 			if ((config["proof-power"] ?? 0) > 0) throw new UsageError(`--proof-power: ${reason}`);
 			if (config.given.has("proof") && !argv.json) process.stderr.write(`--proof is ignored: ${reason}\n`);
 		}
+
 		const { proof, description } = hasProof ? await chooseProofFor(exponent, { ...config, "data-dir": dataDir }) : {};
 		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);
+
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, nice, kernel, dataDir },
@@ -253,6 +258,7 @@ function chooseSearch(
 	if (exponent > limits.MAX_FACTORED_EXPONENT) {
 		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: choose a smaller one`);
 	}
+
 	if (b1 !== null && bits !== null) {
 		throw new UsageError("--bits and --b1 select different factoring methods: pass only one of them");
 	}
@@ -263,10 +269,12 @@ function chooseSearch(
 		return { method: "P-1", b1, b2: b2 ?? 0 };
 	}
 	if (bits === null) return { method: "TF" };
+
 	const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
 	if (limits.needsLargerK(exponent, bits)) {
 		throw new UsageError(`--bits: at most ${maxBits} for exponent ${exponent}; more would take years`);
 	}
+
 	return { method: "TF", bits };
 }
 

@@ -42,8 +42,10 @@ export async function chooseProof(request: ProofRequest) {
 	if (requested !== null && requested > maxPower) {
 		throw new UsageError(`--proof-power: at most ${maxPower} for exponent ${exponent}`);
 	}
+
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
+
 	makeFolder(dataDir);
 	const maxBytes = diskGib * GIB;
 	const { power, diskBytes } = await planProof({ dataDir, exponent, workers, wanted, maxBytes, patience });
@@ -52,6 +54,7 @@ export async function chooseProof(request: ProofRequest) {
 			? ""
 			: ` instead of ${wanted}, because only ${formatBytes(diskBytes)} of disk space can be used${workers > 1 ? " for each worker" : ""}`;
 	if (power === 0) return { proof: undefined, description: `no proof${lowered}` };
+
 	const alternatives = [power - 1, power + 1]
 		.filter((other) => other > 0 && other <= maxPower)
 		.map((other) => `${other}: ${describeCost(exponent, other)}`);

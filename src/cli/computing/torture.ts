@@ -34,7 +34,9 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 	handler: async ({ minutes, workers, nice }, argv) => {
 		const totals = new TortureTotals();
 		const started = performance.now();
-		const log = (line: string): void => void process.stderr.write(`${line}\n`);
+		const log = (line: string): void => {
+			process.stderr.write(`${line}\n`);
+		};
 		const progress = setInterval(() => {
 			const { squarings, errors, roundOff } = totals.all;
 			const time = `${duration((performance.now() - started) / 1000)} of ${duration(minutes * 60)}`;
@@ -111,8 +113,9 @@ function printReport(
 		return;
 	}
 
-	const printRow = (...cells: readonly string[]): void =>
-		void process.stdout.write(`${cells.map((cell, i) => (i === 0 ? cell.padEnd(12) : cell.padStart(16))).join(" ")}\n`);
+	const printRow = (...cells: readonly string[]): void => {
+		process.stdout.write(`${cells.map((cell, i) => (i === 0 ? cell.padEnd(12) : cell.padStart(16))).join(" ")}\n`);
+	};
 	printRow("kernel", "lengths", "words", "squarings", "round-off", "errors");
 	for (const { kernel, lengths, squarings, roundOff, errors } of rows) {
 		const words = `${lengths[0] ?? 0} to ${lengths.at(-1) ?? 0}`;

@@ -33,6 +33,7 @@ export async function withEngine<T>(
 ): Promise<T | undefined> {
 	const lost = new AbortController();
 	const lock = options.needsNoLock ? undefined : await lockDataDir(options, (error) => lost.abort(error));
+
 	const engine = await createEngine({ workers: 1, ...options });
 	try {
 		const run = (interrupt: AbortSignal): Promise<T> => task(engine, AbortSignal.any([interrupt, lost.signal]));
@@ -50,6 +51,7 @@ async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) =
 	const { dataDir, folderOption = "--data-dir", protects, timing, onLog } = options;
 	const onWait = (holder: string, seconds: number): void =>
 		onLog?.(`${holder} has locked ${dataDir}, but is unresponsive: taking over the folder in ${seconds} s`);
+
 	const onAway = (seconds: number): void =>
 		onLog?.(`${dataDir} is unavailable: writes are on hold, and work will stop unless it is back in ${seconds} s`);
 	const onBusy = (reason: string): void => onLog?.(`${reason}: this requeued job will wait until it is free`);

@@ -34,6 +34,7 @@ export async function readHuntResults(
 		{ only: ({ kind }) => kind === "node" },
 	);
 	const byFolder = new Map(nodes.map((node) => [node.folder, node]));
+
 	// Sort the folders so that running nodes come first, since they can fetch missing proofs. Prefer a permanent node to
 	// a Slurm job, because it has more peers.
 	const rankOf = (folder: string): number => {
@@ -41,6 +42,7 @@ export async function readHuntResults(
 		if (node === undefined || !isRunning(node)) return 2;
 		return node.job === undefined ? 0 : 1;
 	};
+
 	const merged = await merge(
 		largestFirst(folders).toSorted((a, b) => rankOf(a) - rankOf(b)),
 		selection.all ? handedOver : [],
@@ -73,7 +75,10 @@ async function merge(
 		try {
 			const stored = await readStoredResults(folder, selection);
 			const isOwn = !handedOver.includes(folder);
-			if (isOwn) for (const result of stored.own) own.push(result);
+			if (isOwn) {
+				for (const result of stored.own) own.push(result);
+			}
+
 			for (const result of isOwn ? stored.others : [...stored.own, ...stored.others]) {
 				const known = others.get(idOf(result));
 				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
@@ -82,6 +87,7 @@ async function merge(
 				// the exponent.
 				first?.proved.delete(result.record.exponent);
 			}
+
 			first ??= {
 				nodeFolder: folder,
 				proved: new Map(isOwn ? stored.proved : []),
@@ -92,6 +98,7 @@ async function merge(
 			unreadable.set(folder, error);
 		}
 	}
+
 	if (first === undefined) throw unreadable.get(folders[0]!)!;
 	for (const result of own) others.delete(idOf(result));
 	return { ...first, own, others: [...others.values()], unreadable };

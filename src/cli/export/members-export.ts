@@ -48,6 +48,7 @@ export class MembersExport {
 		const factors = new Set(others.filter(isFactor));
 		await folder.add([...factors].map(withMember));
 		const factored = new Set([...own.filter(isFactor), ...factors].map(({ record }) => record.exponent));
+
 		// Verify claimed primes first, so that they do not wait behind days of other checks.
 		const isPrime = ({ record }: StoredResult): number => Number(claimsPrime(record));
 		for (const result of others.toSorted((a, b) => isPrime(b) - isPrime(a))) {
@@ -73,6 +74,7 @@ export class MembersExport {
 				log(sanitize(`skipped ${count} from ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
 			}
 		}
+
 		if (listedFactors > 0) log(`skipped ${plural(listedFactors, "factor")} from imported lists: no member found them`);
 	}
 
@@ -81,14 +83,17 @@ export class MembersExport {
 		const { folder, credit, proofs } = this.#dependencies;
 		const { record, proof } = result;
 		if (record.kind !== "PRP" || proof === undefined) return "no-proof";
+
 		const named = withProgram(result, credit.user);
 		if (named === null && this.#unknownProgram.has(record)) return "unknown-program";
+
 		const problem = await proofs.verify(result.key, record, proof);
 		if (problem !== null) return problem;
 		if (named !== null) {
 			await folder.add([named]);
 			return null;
 		}
+
 		const anonymous = withMember(result);
 		await this.#unknownProgram.add([{ ...anonymous, fields: { ...anonymous.fields, program: undefined } }]);
 		return "unknown-program";
@@ -134,9 +139,11 @@ function withProgram(result: StoredResult, user: string | undefined): ExportedRe
 		const program = { name: "gimps-node", version: provenance.version };
 		return { ...own, details: provenance, fields: { ...own.fields, program } };
 	}
+
 	const line = parseResult(toByteString(provenance.programLine));
 	const isTest = line["status"] === (claimsPrime(record) ? "P" : "C") && line["worktype"] === "PRP-3";
 	if (!isTest || identityOfLine(line) !== identityOfRecord(record) || line["program"] === undefined) return null;
+
 	const credited = { ...line, user: user ?? line["user"], computer: computerOf(result.member) };
 	return { ...result, details: { programLine: JSON.stringify(credited) } };
 }

@@ -35,6 +35,7 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 		// any member could then have supplied the folder.
 		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
 	};
+
 	const own = chosen.filter(isOwn);
 	const handedOver = chosen.filter((node) => !own.includes(node));
 	const hasSeveral = all.length - handedOver.length > 1;
@@ -47,6 +48,7 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 			`the results of ${uncertain.map(describe).join(", ")} count as yours; use --node to choose which node counts`,
 		);
 	}
+
 	return {
 		own: own.map(({ folder }) => folder),
 		handedOver: handedOver.map(({ folder }) => folder),

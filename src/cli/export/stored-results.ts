@@ -62,6 +62,7 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		(key) => selection.all || isOwn(key),
 	);
 	const detailsOf = await readRunDetails(nodeFolder);
+
 	// Accept a result signed with one of the node's former keys only if it is a factor or has a proof, because that key
 	// may have been retired for publishing a wrong result.
 	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
@@ -70,9 +71,14 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		...result,
 		details: detailsOf(result.record) ?? detailsWithoutFile(result),
 	});
+
 	const isOwnAndReliable = (result: StoredResult): boolean => isOwn(result.key) && isReliable(result);
 	const others = selection.all ? results.filter((result) => !isOwnAndReliable(result)) : [];
-	for (const { record } of results) if (record.kind === "factor") listed.delete(record.exponent);
+
+	for (const { record } of results) {
+		if (record.kind === "factor") listed.delete(record.exponent);
+	}
+
 	return {
 		own: results.filter(isOwnAndReliable).map(withDetails),
 		others: others.toSorted((a, b) => Number(rejected.has(a.key)) - Number(rejected.has(b.key))),
@@ -102,6 +108,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 	const computed: { key: string; record: ResultRecord; time: Date }[] = [];
 	const proved = new Map<number, string>();
 	const listed = new Set<number>();
+
 	// Proofs and provenances are indexed by key and exponent, since they may be in a later batch than their result.
 	const proofs = new Map<string, StoredProof>();
 	const provenances = new Map<string, Provenance>();
@@ -122,6 +129,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 				if (provenance !== undefined) provenances.set(`${key} ${record[0]}`, provenance);
 			}
 		}
+
 		// If an exponent has several proofs, the journal does not say which one this node checked, so none counts as
 		// verified.
 		const offered = computed.filter(
@@ -130,6 +138,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 		for (const [exponent, tests] of Map.groupBy(offered, ({ record }) => record.exponent)) {
 			if (tests.length > 1) proved.delete(exponent);
 		}
+
 		const nameOf = namesIn(reader);
 		const results = computed.map((result): StoredResult => {
 			const test = result.record.kind === "PRP" ? `${result.key} ${result.record.exponent}` : "";

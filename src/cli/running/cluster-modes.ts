@@ -48,8 +48,10 @@ export async function openMode(plan: ClusterPlan, cluster: Cluster, warn: (text:
 		return assignmentMode(plan, new Assignment(config.respond, cluster));
 	}
 	if (command.length === 0) return ownNodesMode(plan);
+
 	const programs = await openPrograms(config, warn);
 	if (lesson === undefined) return { startNode: programStarter(plan, programs), mayBuild: true };
+
 	return classMode(plan, programs, await lesson.open(cluster, programs));
 }
 

@@ -60,37 +60,47 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const listeners = searchers === null ? parsed.listeners : Math.max(0, nodes - searchers);
+
 		// With --respond, default to normal CPU priority. Those nodes discover each other only through new primes, which a
 		// busy machine would delay by many seconds at the lowest priority.
 		const nice = parsed.respond === null || parsed.given.has("nice") ? parsed.nice : 0;
 		const config = { ...parsed, listeners, nice };
 		checkCluster(config);
+
 		if (config.visitors !== null && nodeCommand(argv).length > 0) {
 			throw new UsageError("--visitors requires the built-in nodes: omit -- COMMAND, or use gimps-node class");
 		}
+
 		if (config.respond !== null && (nodeCommand(argv).length > 0 || config.visitors !== null)) {
 			throw new UsageError("--respond runs one function in all nodes: omit -- COMMAND and --visitors");
 		}
+
 		if (config.respond === null && config.given.has("starter")) {
 			throw new UsageError("--starter chooses the code for a new --respond file: add --respond respond.py");
 		}
+
 		// The nodes get their options as text, and parse them again.
 		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		}
+
 		// Pass on only the pino log format, whose fields the nodes must add themselves. The cluster derives the other
 		// formats from their JSON.
 		if (config["log-format"] === "pino") nodeOptions.set("log-format", "pino");
+
 		// Don't pass --config on to the nodes, because the file's options are already in `nodeOptions`.
 		nodeOptions.delete("config");
+
 		// With --workers all, the nodes share the cores of this machine.
 		if (nodeOptions.get("workers") === "all") {
 			nodeOptions.set("workers", String(Math.max(1, Math.floor(config.workers / nodes))));
 		}
+
 		const assignmentOptions =
 			config.respond === null ? {} : { ...prepareAssignment(config.respond, config.starter), nice: String(nice) };
 		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
+
 		// Keep the cluster's own files beside its first node. Each node chooses its folder itself.
 		const dataDir = dataDirOfNode(config, `node-${config["base-port"]}`);
 		await runCluster({ config: { ...config, "data-dir": dataDir }, nodeOptions, command: nodeCommand(argv) });
@@ -182,6 +192,7 @@ async function startNodes(parts: Parts, onAllDone: () => void): Promise<void> {
 	const { cluster, mode, output } = parts;
 	const { dashboard } = parts.servers;
 	void mode.assignment?.watch(dashboard.nodes);
+
 	try {
 		await cluster.run({
 			output,
@@ -233,15 +244,23 @@ async function openOutput(
 			staleAfterSeconds: config["stale-after"] / 1_000,
 		});
 	}
+
 	const format = style === "json" ? (line: string): string => line : createLogFormatter(paint);
 	process.stderr.write(`dashboard: ${dashboardUrl}\n`);
+
 	if (config.visitors !== null) {
 		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	}
-	const report = (line: string): void => void process.stderr.write(`${line}\n`);
+
+	const report = (line: string): void => {
+		process.stderr.write(`${line}\n`);
+	};
+
 	if (assignment !== undefined) printAssignment(assignment, config.starter, { report });
 	return {
-		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
+		showLogLine: (line) => {
+			process.stdout.write(`${format(line)}\n`);
+		},
 		report,
 		reportProcess: report,
 		onStopping: () => {},
@@ -295,6 +314,7 @@ async function startDashboard(
 				? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`)
 				: error;
 		});
+
 	warnIfDashboardIsOpen(config, warn);
 	noteDashboard(config["data-dir"], config["base-port"], dashboard.url);
 	return dashboard;
@@ -318,6 +338,7 @@ async function openVisitors(
 ) {
 	const { from, to } = config;
 	if (ports.length === 0) return undefined;
+
 	const { forwardUpgrade, startVisitors } = await import("../../http/visitors.ts");
 	const { acceptWebSockets } = await import("../../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
@@ -328,6 +349,7 @@ async function openVisitors(
 			id !== null && ids.has(id) ? { id, name: name ?? defaultName(id) } : [],
 		);
 	};
+
 	const options: Omit<VisitorsOptions, "port"> = {
 		publicUrl: config["public-url"],
 		allowedHosts: config["http-allow"],
@@ -354,6 +376,7 @@ async function openVisitors(
 		const server = await open(port).catch(() => null);
 		if (server !== null) return server;
 	}
+
 	return open(ports.at(-1)!).catch(explainBusyPort("choose another port with --visitors, 1024 or higher"));
 }
 

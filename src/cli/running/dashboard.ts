@@ -40,6 +40,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		if (usesFolder && config.given.has("nodes")) {
 			throw new UsageError("--nodes must be PORT, HOST:PORT or http://HOST:PORT");
 		}
+
 		const dataDir = resolve(config["data-dir"]);
 		if (usesFolder) {
 			if (isClosed(dataDir)) {
@@ -49,6 +50,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 				report(`the cluster in this folder has its own dashboard at ${dashboard}`);
 			}
 		}
+
 		const http = await startClusterHttp({
 			host: config["http-host"],
 			port: config.http,
@@ -64,11 +66,13 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			);
 		});
 		process.stderr.write(`dashboard: ${http.url}\n`);
+
 		const stopping = new AbortController();
 		if (usesFolder) {
 			report(`watching for nodes in ${dataDir}`);
 			void watchFolder({ ...config, "data-dir": dataDir }, http.nodes, report, stopping.signal);
 		}
+
 		warnIfDashboardIsOpen(config, (line) => process.stderr.write(`${line}\n`));
 		await new Promise(onStopSignal);
 		stopping.abort();

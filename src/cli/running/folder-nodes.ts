@@ -18,6 +18,7 @@ export async function watchFolder(
 	stop: AbortSignal,
 ): Promise<void> {
 	const explained = new Set<string>();
+
 	/** The present folder of each node, which changes if the node moves to the host folder. */
 	const folders = new Map<string, string>();
 	while (!stop.aborted) {

@@ -30,10 +30,12 @@ export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 		folders.filter((folder) => !isRunning(folder)),
 		folders,
 	);
+
 	const shown = folders.filter(
 		(each) => each.host !== undefined || each.job !== undefined || (!isRunning(each) && each.tests.size > 0),
 	);
 	if (shown.length === 0) return "";
+
 	const rows = shown.map((folder) => [folder.name, describeWhereabouts(folder), describeTests(folder)]);
 	const [nameWidth, stateWidth] = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)));
 	const table = rows.map(
@@ -46,6 +48,7 @@ export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 /** Hides leftover saves of tests that another node has finished, according to the most recently changed database. */
 function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): void {
 	if (idle.every(({ tests }) => tests.size === 0)) return;
+
 	const changedAt = (path: string): number =>
 		Math.max(...["", "-wal"].map((suffix) => attempt(() => statSync(databasePath(path) + suffix).mtimeMs, 0)));
 	const [newest] = all.map(({ folder: path }) => ({ path, at: changedAt(path) })).toSorted((a, b) => b.at - a.at);
@@ -57,6 +60,7 @@ function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): v
 		const isTrusted = (key: string): boolean =>
 			!standing.wrong.includes(key) &&
 			(standing.trustsAllKeys === true || key === ownKey || standing.known.includes(key));
+
 		for (const { tests } of idle) {
 			for (const [exponent, done] of tests) {
 				// A prime is published before it is confirmed.
@@ -98,17 +102,20 @@ function advice(all: readonly Folder[]): string[] {
 		const problem = isJobGone ? `No job will continue ${tests}` : `Nothing is working on ${tests}`;
 		const condition = folders.some(({ mayBeQueued }) => mayBeQueued) ? "Unless a job is waiting to do so" : "To resume";
 		lines.push(`${problem}. ${condition}, ${remedy(folders)}.`);
+
 		const ofNode = folders.find(({ kind }) => kind === "node");
 		if (isJobGone && ofNode !== undefined) {
 			lines.push(`Or let a running job take over: gimps-node drop ${leftIn(ofNode)[0]} --take-over`);
 		}
 	}
+
 	return lines;
 }
 
 function remedy(folders: readonly Folder[]): string {
 	const indexes = folders.flatMap(({ job }) => job?.index ?? []);
 	const others = folders.filter(({ job }) => job?.index == null).map(({ name }) => name);
+
 	// A pause outlasts a restart.
 	const steps = folders
 		.filter(({ kind, folder }) => kind === "node" && hasMarker(folder, "paused"))

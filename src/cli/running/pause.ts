@@ -28,17 +28,21 @@ function define(command: "pause" | "resume", describe: string): Command {
 		handler: async (config, argv) => {
 			const { dir } = config;
 			checkFolder(dir);
+
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };
 			const selection = await select(choice);
 			const answers = await deliver(selection, { command }, { includesWork: argv["data-dir"] === undefined });
 			const hasNodes = answers.length > 0;
 			if (isNodeNamed && !hasNodes) throw new CommandError(describeNoNode(selection));
+
 			const hasWork = !isNodeNamed && selection.hasWork;
 			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(selection)));
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
+
 			const text = textOfAnswers(selection, answers);
 			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
+
 			// If nothing is running, the `paused` marker file is the command's only effect, so failing to set it is an error.
 			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));
 			if (refusal !== undefined && !isAnswered) throw new CommandError(refusal);
@@ -58,11 +62,14 @@ async function commandWork(command: "pause" | "resume", dir: string): Promise<An
 		const { lines, isRefused = false } = await ask(dataDir, { command }, subject);
 		return say(...lines, ...(isRefused ? [`the request to ${command} is pending`] : []));
 	}
+
 	if (currentStatus(dir) !== undefined) {
 		return say(`${subject} has been asked to ${command}; check with gimps-node status`);
 	}
+
 	if (command === "pause") {
 		return say(`${subject} is not running; gimps-node work would wait there for gimps-node resume`);
 	}
+
 	return say(`${subject} is not running, and ${hasMarker(dataDir, "paused") ? "is no longer" : "was not"} paused`);
 }

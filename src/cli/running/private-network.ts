@@ -75,13 +75,16 @@ async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnSta
 		isStopping = true;
 		void close().then(() => process.exit(0));
 	});
+
 	close = await openBootstrapNode(address, port, isDetected);
 	onState("running");
 	if (!isDetected) return;
+
 	for (;;) {
 		await sleep(ADDRESS_CHECK_INTERVAL_MS);
 		const current = ownAddresses();
 		if (isStopping || current[0] === undefined || current.includes(address)) continue;
+
 		await close();
 		address = current[0];
 		close = await openBootstrapNode(address, port, isDetected);
@@ -110,11 +113,13 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
 	process.stderr.write(`DHT bootstrap node on UDP ports ${describePorts(port)}: ${instruction}\n`);
+
 	if (isDetected && host === LOOPBACK) {
 		process.stderr.write(
 			"no network found, so only nodes on this machine can connect: pass this machine's network address with --host\n",
 		);
 	}
+
 	return close;
 }
 

@@ -28,6 +28,7 @@ export async function fetchStates(
 ): Promise<{ states: unknown[]; silent: (number | string)[] }> {
 	const single = await fetchJson(`${root}/state`, password);
 	if (single !== null) return { states: [single], silent: [] };
+
 	const list = (await fetchJson(`${root}/nodes`, password, true)) ?? [];
 	const nodes = (list as readonly unknown[]).slice(0, MAX_NODES).map((node) => {
 		const { id, url } = fieldsOf(node);
@@ -40,6 +41,7 @@ export async function fetchStates(
 	if (states.length === 0) {
 		throw new CommandError(`no node is responding at ${root}: start one on the dashboard, or restart the cluster`);
 	}
+
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 
@@ -72,6 +74,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 		}
 		throw new CommandError(`no response from ${origin} (${cause}): ${remedy}`);
 	}
+
 	const value = attempt((): unknown => {
 		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
 		// Serialize the response only to reject one that is nested too deeply to print: stringify() then throws.
@@ -80,6 +83,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	}, null);
 	// Recognize a node by the field `biggest_prime`, which even a node with only the base protocol reports.
 	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
+
 	throw new CommandError(`another program is listening at ${origin}, not a node: ${remedy}`);
 }
 

@@ -60,20 +60,28 @@ export const resultsCommand = defineCommand(
 		],
 		handler: async (config, argv) => {
 			checkRange(config);
+
 			// Look for --port in `argv`, because `config.port` has a default even if the user passed none.
 			const byPortOrId = config.id ?? ("port" in argv ? config.port : null);
+
 			if ("node" in argv && ("port" in argv || "id" in argv)) {
 				throw new UsageError("--node, --port and --id all select the node: pass only one of them");
 			}
+
 			const node = "node" in argv ? config.node : (byPortOrId ?? config.node);
 			if (config.export === null && "primenet" in argv) {
 				throw new UsageError("--primenet needs --export: specify a folder for the results");
 			}
+
 			if (config.export !== null && config.all && config.mine) {
 				throw new UsageError("--export takes either --all or --mine: pass only one of them");
 			}
+
 			const folders = await findDatabaseFolders(config, node);
-			if (config.export !== null || config.mine) for (const line of folders.remarks) process.stderr.write(`${line}\n`);
+			if (config.export !== null || config.mine) {
+				for (const line of folders.remarks) process.stderr.write(`${line}\n`);
+			}
+
 			const wantsOwn = config.mine || (config.export !== null && !config.all);
 			if (wantsOwn && folders.isOwnerUnknown) process.exitCode = 1;
 			await (config.export === null ? print(config, folders) : exportForGimps(folders, config.export, config));
@@ -88,10 +96,12 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 	const reader = new MergedReader(folders);
 	for (const { message } of reader.problems) process.stderr.write(`skipped a folder: ${message}\n`);
 	if (reader.problems.length > 0) process.exitCode = 1;
+
 	try {
 		// Called only to fail early if the node's key file is missing, since the node's own results cannot be identified
 		// without it.
 		if (folders.length === 1 && (mine || !config.all)) readPublicKey(folders[0]!);
+
 		const batches = (): Iterable<DecodedBatch> =>
 			reader.batches(range).filter(({ key }) => !mine || reader.ownKeys.has(key));
 		const exclusionReason = config.all || mine ? () => null : excludeUntrusted(reader);
@@ -101,21 +111,25 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 		if (reasons.length > 0) {
 			process.stderr.write(`results omitted: ${reasons.join(", ")}; use --all to print them as well\n`);
 		}
+
 		const isVerifiedHere = verifierOf(reader, range);
 		const nameOf = namesIn(reader);
 		const details: Awaited<ReturnType<typeof readRunDetails>>[] = [];
 		for (const folder of folders) details.push(await readRunDetails(folder));
+
 		const detailsOf = (record: ResultRecord) =>
 			details
 				.values()
 				.map((ofFolder) => ofFolder(record))
 				.find((found) => found !== undefined);
+
 		let printed = 0;
 		for (const batch of batches()) {
 			if (exclusionReason(batch.key) !== null) continue;
 			for (const record of recordsIn(batch, selection)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
+
 				// Name no member for a factor from an imported list, because the node that published it did not find it.
 				const member = record.kind === "factor" && record.isListed === true ? undefined : nameOf(batch.key);
 				const programLine = isComputedByOthers(record) ? undefined : detailsOf(record)?.programLine;
@@ -125,6 +139,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 				if (!process.stdout.write(`${JSON.stringify(line)}\n`)) await once(process.stdout, "drain");
 			}
 		}
+
 		const place = folders.length === 1 ? folders[0] : config["data-dir"];
 		if (printed === 0 && reasons.length === 0) process.stderr.write(`no results in ${place}: ${NOT_STORED}\n`);
 	} finally {
@@ -142,7 +157,9 @@ function verifierOf(reader: MergedReader, range: BatchRange): (record: ResultRec
 	const ownResidues = new Set<string>();
 	for (const batch of reader.batches(range)) {
 		if (!reader.ownKeys.has(batch.key) || reader.mistakenKeys.has(batch.key)) continue;
-		for (const record of recordsOf(batch)) if (record.kind !== "factor") ownResidues.add(textOf(record));
+		for (const record of recordsOf(batch)) {
+			if (record.kind !== "factor") ownResidues.add(textOf(record));
+		}
 	}
 	return (record) =>
 		record.kind === "factor" ? dividesMersenne(record.exponent, record.factor) : ownResidues.has(textOf(record));
@@ -180,14 +197,17 @@ async function findDatabaseFolders(
 		remarks: [],
 	});
 	if (existsSync(databasePath(dataDir))) return asNamed(dataDir);
+
 	const { occupants, chosen } = await select({ "data-dir": dataDir, given, node });
 	const mayHaveDatabase = (folder: string): boolean => existsSync(databasePath(folder)) || isClosed(folder);
 	const all = occupants.filter(({ kind, folder }) => kind === "node" && mayHaveDatabase(folder));
 	const exact = all.find(({ number }) => number === (node ?? port));
 	if (exact !== undefined && node !== null) return asNamed(exact.folder);
 	if (exact !== undefined && all.every(({ job }) => job === undefined)) return sortByOwner([exact], all);
+
 	const nodes = all.filter((each) => chosen.includes(each));
 	if (nodes.length > 0) return sortByOwner(nodes, all);
+
 	const remedy =
 		all.length === 0
 			? "run this command in the folder where the node was started, or pass its --data-dir"
@@ -213,6 +233,7 @@ function scan(batches: Iterable<DecodedBatch>, selection: Selection, exclusionRe
 			excluded.set(reason, { records: total.records + records.length, keys: total.keys.add(batch.key) });
 		}
 	}
+
 	return { repeatedExponents, excluded };
 }
 

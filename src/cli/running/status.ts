@@ -61,7 +61,9 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 				type: "string",
 				describe: "a node (see --node), or the HTTP port or address of a node or a dashboard",
 			})
-			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
+			.middleware((argv) => {
+				argv["http"] = argv["address"] ?? argv["http"];
+			})
 			.option("dir", {
 				type: "string",
 				coerce: parseFileArgument,
@@ -83,19 +85,23 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		if (exponent !== null && (argv["http"] !== undefined || argv.json)) {
 			throw new UsageError("--exponent queries the node in --data-dir, and prints text: omit the address and --json");
 		}
+
 		const number = /^\d+$/.test(argv.address ?? "") ? Number(argv.address) : null;
 		const isHttpInherited = argv["http"] === undefined && /^\d+$/.test(process.env[environmentName("http")] ?? "");
 		const isFolderNamed = argv["data-dir"] !== undefined;
 		const query = { config, number, isJson: argv.json, isFolderNamed, isHttpInherited };
 		if (argv.dir !== undefined && argv.watch) checkFolder(argv.dir);
+
 		const renderWork = (dir: string): Promise<string> => workReports(dir, argv.json, config.node);
 		const renderState = async (maxWidth: number): Promise<string> => {
 			if (argv.dir !== undefined && !argv.watch) checkFolder(argv.dir);
 			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
+
 			const selection = await select({ ...config, node: number ?? config.node });
 			if (exponent !== null) {
 				return textOfAnswers(selection, await askNodes(selection, { command: "explain", exponent }));
 			}
+
 			const clusters = argv.json || config.given.has("http") ? [] : findClusters(selection);
 			const footer = clusters.map((cluster) => `\n${fitted(describeCluster(cluster), maxWidth)}\n`).join("");
 			const occupants = config.given.has("http") ? [] : selection.chosen;
@@ -105,11 +111,13 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			const wantsNodes = query.isFolderNamed || (argv.json && selection.runningNodes.length > 0);
 			const hasWork = selection.hasWork || (!wantsNodes && selection.chosen.some(({ kind }) => kind === "work"));
 			if (argv["http"] !== undefined || !hasWork) return nodes;
+
 			// Show the GIMPS work in the current folder first, then any running nodes.
 			const isMissed = !argv.json && selection.runningNodes.length > 0;
 			const ofNodes = await nodes.catch(ifNoAnswer((message) => (isMissed ? `${message}\n` : "")));
 			return (await renderWork(".")) + ofNodes;
 		};
+
 		const namedFolder = argv.dir ?? (argv["data-dir"] === undefined ? undefined : config["data-dir"]);
 		const isRemote = config.given.has("http") && number === null;
 		const shown = { folder: namedFolder && resolve(namedFolder), isJson: argv.json };
@@ -123,6 +131,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 				return (await Promise.all([nodes, argv.json ? "" : reportFolders()])).join("");
 			});
 		}
+
 		const folders = reportFolders();
 		try {
 			process.stdout.write(await render(process.stdout.columns || Number.POSITIVE_INFINITY));
@@ -172,9 +181,11 @@ interface Report {
 async function findStates(query: Query, selection: Selection): Promise<Report> {
 	const { config, number, isJson, isFolderNamed, isHttpInherited } = query;
 	const { runningNodes, occupants, node } = selection;
+
 	const explainNoNode = (message: string): never => {
 		throw new CommandError(`${describeNoNode(selection)}; ${message}`);
 	};
+
 	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
 	// So must the nodes of an assignment, whose folders are elsewhere.
 	const clusters = findClusters(selection);
@@ -187,6 +198,7 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 		}
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
+
 	const dashboards = haveChannels ? [] : clusters.map(({ dashboard }) => dashboard);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
@@ -197,15 +209,19 @@ async function findStates(query: Query, selection: Selection): Promise<Report> {
 		if (!(error instanceof CommandError) || (error instanceof PasswordError && !haveChannels)) throw error;
 		return askLocally(selection);
 	};
+
 	if (node !== null) {
 		if (haveChannels) return askLocally(selection);
 		return askOverHttp(root, node, password).catch(askInstead);
 	}
+
 	const hasOnlyCluster = dashboards.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
 	if (isFolderNamed && !hasOnlyCluster) return askLocally(selection);
 	if (runningNodes.length === 0) return askOverHttp(root, null, password).catch(ifNoAnswer(explainNoNode));
+
 	// For backward compatibility, --json tries the default HTTP port first.
 	if (haveChannels && !isJson) return askLocally(selection);
+
 	const complete = async (report: Report): Promise<Report> =>
 		mentionOmitted(isJson ? report : await addOmitted(report, selection), selection, root);
 	return askOverHttp(root, null, password).then(complete, askInstead);
@@ -268,8 +284,10 @@ async function watch(render: (maxWidth: number) => Promise<string>): Promise<nev
 		const lines = text.trimEnd().split("\n");
 		screen?.draw(lines.slice(0, screen.size.rows).map((line) => truncate(line, screen.size.columns)));
 	};
+
 	const screen = canUseFullScreen() ? openScreen({ onRedraw: draw, onQuit: () => process.exit(0) }) : undefined;
 	onStopSignal(() => process.exit(0));
+
 	for (;;) {
 		text = await render(screen?.size.columns ?? Number.POSITIVE_INFINITY);
 		if (screen === undefined) process.stdout.write(text);

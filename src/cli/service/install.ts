@@ -121,6 +121,7 @@ async function remove(manager: ServiceManager): Promise<void> {
 	if (!readFileSync(definitionFile, encoding).includes(SIGNATURE)) {
 		throw new CommandError(`${definitionFile} was not written by this program: stop and remove that service yourself`);
 	}
+
 	const report = readReport(reportFile);
 	if (report?.state === "running" && isAlive(report)) print("Waiting for the service to save its work and stop.");
 	await manager.remove();

@@ -37,6 +37,7 @@ export function findMissingData(kind: ServiceKind, report: Report): string | und
 	const mark = recordedMark(report);
 	if (folder === undefined || mark === undefined) return undefined;
 	if (kind === "work") return existsSync(join(folder, DATA_DIR)) ? undefined : `its data is missing from ${folder}`;
+
 	const keys = nodeFoldersIn(folder).flatMap(hashesOfKeysIn);
 	const hasKey = mark === ANY_DATA ? keys.length > 0 : keys.includes(mark);
 	return hasKey ? undefined : `its key and data are missing from ${folder}`;

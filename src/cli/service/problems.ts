@@ -40,8 +40,10 @@ function findProblems(folder: string | undefined): string[] {
 		// managerOf() throws for a user without a home folder, who cannot have a service.
 		const manager = attempt(() => managerOf(kind), undefined);
 		if (manager === undefined || !existsSync(manager.definitionFile)) return [];
+
 		const report = readReport(manager.reportFile);
 		if (report === undefined || report.state === "left" || (folder ?? report.folder) !== report.folder) return [];
+
 		const problems = [
 			describeState(kind, manager, report),
 			describeVariables(kind, report),
@@ -53,6 +55,7 @@ function findProblems(folder: string | undefined): string[] {
 
 function describeState(kind: ServiceKind, manager: ServiceManager, report: Report): string | undefined {
 	const { state, error, version, folder } = report;
+
 	// Prefer the service manager's pid, because after a reboot the pid in the report file may belong to another process.
 	const pid = manager.mainPid?.() ?? (isAlive(report) ? report.pid : 0);
 	const isUp = pid === report.pid;
@@ -65,6 +68,7 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 			version === undefined ? "an earlier version than this command" : `version ${version}, not ${VERSION}`;
 		return `is running ${running}: ${manager.howToRestart}`;
 	}
+
 	const missingData = findMissingData(kind, report);
 	if (missingData !== undefined) return `is not running, because ${missingData}: ${MISSING_DATA_REMEDY}`;
 	if (lost !== undefined) return `is not running, because ${lost}`;
@@ -72,6 +76,7 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 	if (folder !== undefined && isFull(folder)) return `is not running, and the disk containing ${folder} is full`;
 	if (isUp && state === "starting") return error === undefined ? "is starting" : `is restarting after: ${error}`;
 	if (state === "failed") return `has failed: ${error}`;
+
 	return `is not running: check its log (${manager.log}), or ${manager.howToRestart}`;
 }
 

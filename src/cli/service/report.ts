@@ -53,8 +53,10 @@ export function isAlive({ pid }: Report): boolean {
 export async function requestStop(reportFile: string): Promise<void> {
 	const report = readReport(reportFile);
 	if (report === undefined || !isAlive(report)) return;
+
 	const request = `${reportFile}.stop`;
 	writeFileSync(request, "");
+
 	const isTaken = await waitUntil(() => !existsSync(request), STOP_REQUEST_SECONDS);
 	if (isTaken) await waitUntil(() => !isAlive(report), STOP_TIMEOUT_SECONDS);
 	rmSync(request, { force: true });

@@ -29,9 +29,12 @@ export function restartAfterUpgrade(): void {
 		const hasSettled = installed !== undefined && installed === last;
 		last = installed;
 		if (!hasSettled || installed === started) return;
+
 		clearInterval(timer);
 		process.stderr.write("gimps-node has been upgraded: the service is saving its work and restarting\n");
-		process.on("exit", () => void (process.exitCode = RESTART_EXIT_CODE));
+		process.on("exit", () => {
+			process.exitCode = RESTART_EXIT_CODE;
+		});
 		if (!process.emit("SIGTERM", "SIGTERM")) process.exit();
 	}, UPGRADE_CHECK_INTERVAL_MS).unref();
 }

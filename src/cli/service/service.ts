@@ -24,6 +24,7 @@ export function withServiceOption<T>(yargs: Argv<T>) {
 export async function runOrInstall(given: Service, argv: CommandLine, run: Run): Promise<void> {
 	const reportFile = argv[REPORT_OPTION];
 	if (argv["service"] !== true && typeof reportFile !== "string") return run(() => {});
+
 	const files = [argv["config"], argv["network-key"], argv["http-password-file"]].flatMap((file) =>
 		typeof file === "string" ? resolve(file) : [],
 	);
@@ -32,11 +33,13 @@ export async function runOrInstall(given: Service, argv: CommandLine, run: Run):
 		const { runAsService } = await import("./start.ts");
 		return runAsService(service, reportFile, run);
 	}
+
 	const [secret] = Object.keys(readSecrets(service.options, argv, process.env));
 	if (secret !== undefined) {
 		const { variable } = service.options[secret]!.secret!;
 		throw new UsageError(`a service does not store ${variable}: put it in a file, and pass --${secret} FILE`);
 	}
+
 	const { installService } = await import("./install.ts");
 	const args = [...service.command, ...givenOptions(service.options, argv)];
 	return installService(service, (file) => [...args, `--${REPORT_OPTION}=${file}`]);

@@ -26,6 +26,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	const unit = `gimps-${kind}.service`;
 	const userUnits = join(process.env["XDG_CONFIG_HOME"] || join(homedir(), ".config"), "systemd/user");
 	const definitionFile = join(isRoot ? "/etc/systemd/system" : userUnits, unit);
+
 	// Point systemctl at this user's runtime folder, because after su or sudo, XDG_RUNTIME_DIR is missing or belongs to
 	// another user.
 	const ownRuntime = `/run/user/${uid}`;
@@ -40,6 +41,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 		return `will not start at boot, because your home folder is encrypted and lingering is on: run loginctl disable-linger ${uid}`;
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
+
 	/**
 	 * Makes the service start whenever a disk that it requires is mounted. If that mount fails at boot, systemd would
 	 * otherwise never retry the service. The symlinks are created directly, because `systemctl add-wants` refuses a mount
@@ -55,6 +57,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			symlinkSync(definitionFile, link);
 		}
 	};
+
 	return {
 		definitionFile,
 		encoding: "utf8",
@@ -69,9 +72,11 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 				);
 			}
 			if (isRoot) return;
+
 			const mayLinger = !hasLateHome();
 			if (mayLinger) loginctl("enable-linger", uid);
 			if (await waitUntil(answers, lingers() ? USER_MANAGER_START_SECONDS : 0)) return;
+
 			const remedy = mayLinger ? `run ${ENABLE_LINGER} ${uid}` : "log in as this user, without su or sudo";
 			throw new CommandError(`systemd is not running services for this user: ${remedy}, and try again`);
 		},
@@ -92,12 +97,14 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			if (isRoot) {
 				return "It starts at boot, as root; if an ordinary user installs it, it has only that user's permissions.";
 			}
+
 			const problem = findStartProblem();
 			if (problem !== undefined) return `It ${problem}`;
 			if (hasLateHome()) {
 				return "It runs only while you are logged in, because your home folder is encrypted until then.";
 			}
 			if (lingers()) return "It starts at boot.";
+
 			return `It runs only while you are logged in. To start it at boot, run: ${ENABLE_LINGER} ${uid}`;
 		},
 		findStartProblem,
@@ -105,7 +112,9 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			const main = attempt(() => systemctl("show", "--value", "--property=MainPID", unit), "");
 			return main === "" ? undefined : Number(main);
 		},
-		lowerPriority: () => void systemctl("set-property", "--runtime", unit, "CPUWeight=1"),
+		lowerPriority: () => {
+			systemctl("set-property", "--runtime", unit, "CPUWeight=1");
+		},
 	};
 }
 

@@ -25,6 +25,7 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 	const folder = join(process.env["LOCALAPPDATA"] ?? join(homedir(), "AppData/Local"), "gimps-node");
 	const definitionFile = join(folder, `gimps-${kind}.xml`);
 	const reportFile = join(folder, `${kind}-service.json`);
+
 	// The task name includes the username, because all users of a computer share one list of tasks.
 	const schtasks = (verb: string, ...args: string[]): string =>
 		runTool("schtasks", [verb, "/tn", `gimps-${kind} (${username})`, ...args]);

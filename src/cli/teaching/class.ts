@@ -119,6 +119,7 @@ function defaultStudentName(): string {
 async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void> {
 	const { port, http, "base-port": basePort, "data-dir": folder } = config;
 	const { visitors, "public-url": publicUrl } = config;
+
 	// With --public-url a proxy expects a fixed port, so no others are tried.
 	const portCount = isDefaultPort && publicUrl === null ? VISITORS_PORTS_TRIED : 1;
 	const visitorsPorts = visitors === null ? [] : Array.from({ length: portCount }, (_, index) => visitors + index);
@@ -131,11 +132,14 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 			folder,
 			nodes: () => cluster.addresses.flatMap((node) => node.port ?? []),
 			addNode: () => cluster.addStopped(),
-			startNode: (id) => void cluster.start(id),
+			startNode: (id) => {
+				cluster.start(id);
+			},
 			onChange: () => cluster.notify(),
 		});
 		cluster.lesson = () => ({ invitation: invitation.command, students: classroom.students });
 		invitation.onChange = () => cluster.notify();
+
 		// Restore the students from an earlier run of the class, so that they keep their node ids.
 		const earlierIds = await classroom.restore();
 		const lastIndex = ids.findLastIndex((id) => earlierIds.includes(id));
@@ -147,6 +151,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		});
 		return classroom;
 	};
+
 	const network = {
 		nodes: BUILT_IN_NODES,
 		ours: BUILT_IN_NODES,
@@ -155,13 +160,16 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		"base-port": basePort,
 		"data-dir": folder,
 	};
+
 	// The JSON format turns off the full-screen terminal view, which would hide the students' join command.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
+
 	// Raise --max-links, because every student's node may dial a built-in node. Built-in nodes dial few nodes themselves,
 	// so that the students carry the traffic.
 	const nodeOptions = new Map(
 		Object.entries({ "data-dir": folder, links: "0", "max-links": String(2 * MAX_STUDENTS) }),
 	);
+
 	const access = {
 		"public-url": publicUrl,
 		"http-host": config["http-host"],
@@ -202,6 +210,7 @@ class Invitation {
 		setInterval(() => {
 			const host = reachableAddress(this.#config["public-url"]);
 			if (host === this.#host) return;
+
 			this.#host = host;
 			process.stderr.write("this machine's address has changed; ");
 			this.#print(visitorsPort);

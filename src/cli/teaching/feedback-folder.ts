@@ -37,6 +37,7 @@ export async function writeFeedback(folder: string, wanted: string, rows: readon
 	} catch (error) {
 		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
 	}
+
 	const kept = `The earlier files in ${wanted} are unchanged. Copy over any edits that you still need.`;
 	return [
 		`Wrote a feedback file for each student to ${folder}.`,

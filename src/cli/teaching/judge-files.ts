@@ -54,14 +54,17 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 	const found = await readAll(paths, options);
 	const feedbackFolder = feedback === undefined ? "" : prepareFeedbackFolder(feedback);
 	printNotes([NO_SANDBOX, ...describeClass(found)]);
+
 	const isDetailed = format === "text" && found.works.length === 1;
 	await untilInterrupted(async (signal) => {
 		const rows = await gradeAll(found.works, isDetailed, signal);
 		const passed = rows.every(({ statuses }) => isFinished(statuses));
 		const choices = describeChoices(rows);
 		printNotes(choices);
-		if (format === "csv") process.stdout.write(formatRowsAsCsv(rows));
-		else if (format === "json") {
+
+		if (format === "csv") {
+			process.stdout.write(formatRowsAsCsv(rows));
+		} else if (format === "json") {
 			const [students, notes] = [found.studentCount, [...found.notes, ...choices]];
 			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
 		} else {
@@ -69,10 +72,12 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 			const lines = isDetailed ? detailsOf(rows[0]!, options.hints, paint, columns) : gradesTable(rows, paint, columns);
 			process.stdout.write(`${lines.join("\n")}\n`);
 		}
+
 		// Write no feedback after an interruption: an incomplete folder could be handed out by mistake.
 		if (feedback !== undefined && !signal.aborted) printNotes(await writeFeedback(feedbackFolder, feedback, rows));
 		process.exitCode = passed ? 0 : 1;
 		if (!signal.aborted) return;
+
 		process.stderr.write('Stopped. The remaining students are marked "Not graded".\n');
 		process.exitCode = INTERRUPTED_EXIT_CODE;
 	});
@@ -101,11 +106,13 @@ async function readAll(
 			all.push(asDownload({ file: error.path, reason: `It could not be read: ${error.problem}.` }));
 		}
 	}
+
 	if (errors.length === all.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
 	const found = await readClass(feedback === undefined ? all : withoutFeedback(all, feedback), layout, template);
 	if (found.studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} contains no files: pass a folder with .py, .ts or .js files`);
 	}
+
 	return found;
 }
 
@@ -157,10 +164,12 @@ async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: Abo
 			const report = await grader.grade(submission);
 			return wantsHints ? grader.withHints(submission, report) : report;
 		};
+
 	const showsProgress = process.stderr.isTTY && works.length > 1;
 	const onProgress = (rows: readonly Row[]): void => {
 		if (showsProgress) process.stderr.write(`\rGrading: ${rows.length} of ${works.length} `);
 	};
+
 	try {
 		onProgress([]);
 		return await gradeClass(works, { graders: graders.map(gradeBy), signal, onProgress });

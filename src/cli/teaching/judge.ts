@@ -147,25 +147,31 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 				throw new UsageError(`judge: ${NODE_COMMAND_HINT}; ${programOption} does not apply to files`);
 			}
 			if (argv.csv && argv.json) throw new UsageError("judge: pass either --csv or --json, not both");
+
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
 			const { layout = "auto", feedback, template, hints = 1 } = argv;
 			return judgeFiles(files, { format, layout, feedback, template, hints }, paint);
 		}
+
 		if (command.length === 0) {
 			throw new UsageError(`judge: pass a file that defines respond, or ${NODE_COMMAND_HINT}`);
 		}
 		if (argv.csv) throw new UsageError("judge: --csv applies only to files; use --json for a complete node");
+
 		const fileOption = (["layout", "feedback", "template", "hints"] as const).find((name) => argv[name] !== undefined);
 		if (fileOption !== undefined) throw new UsageError(`judge: --${fileOption} applies only to files: remove it`);
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
+
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();
+
 		if (!argv.json) {
 			const count = checks.length === 1 ? "1 check" : `${checks.length} checks in parallel`;
 			const usual = USUAL_SECONDS[config.check === null ? config.level : CHECKS[config.check].part];
 			process.stderr.write(`running ${count}: about ${usual} s, and up to about two minutes if many fail\n`);
 		}
+
 		let finished = 0;
 		let isSlow = false;
 		const onSlowStart = (reason: string): void => {
@@ -174,6 +180,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			}
 			isSlow = true;
 		};
+
 		const showsProgress = !argv.json && process.stderr.isTTY;
 		const verdict = await untilInterrupted((signal) =>
 			judge({
@@ -189,6 +196,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		);
 		if (showsProgress) process.stderr.write("\r");
 		if (verdict === undefined) return;
+
 		const seconds = (performance.now() - startedAt) / 1_000;
 		process.stdout.write(argv.json ? jsonReport(verdict, seconds) : textReport(verdict, seconds, process.stdout.isTTY));
 		process.exitCode = hasPassed(verdict) ? 0 : 1;
@@ -198,9 +206,13 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 /** Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding. */
 async function judgeAsNetwork(command: readonly string[], startWithinMs: number, isJson: boolean): Promise<void> {
 	const { judgeNetwork } = await import("../../teaching/judge/network.ts");
-	const report = (text: string): void => void process.stderr.write(`${text}\n`);
+	const report = (text: string): void => {
+		process.stderr.write(`${text}\n`);
+	};
+
 	const verdict = await untilInterrupted((signal) => judgeNetwork({ command, startWithinMs, signal, report }));
 	if (verdict === undefined) return;
+
 	const { levels, saw } = verdict;
 	const lines = levels.flatMap(({ level, sentence, passed, judged, yours, ours, flood }) => {
 		const failure = judged ? paint.tone.error("FAIL") : paint.dim("--  ");
@@ -249,6 +261,7 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 		if (isFolded) return `${title}  ${paint.green("ok")}, all ${partChecks.length} checks\n`;
 		return `${title}\n${partChecks.map(checkReport).join("")}`;
 	});
+
 	// Avoid repeating output: show each distinct stderr of the crashed nodes once, and only one of the other nodes, since
 	// all run the same program.
 	const withOutput = failedNodes.filter(
@@ -270,6 +283,7 @@ function checkReport({ id, sentence, section, outcome }: Verdict["checks"][numbe
 	if (outcome.is === "not reached") {
 		return `  ${paint.dim("--  ")} ${sentence}\n         not reached: ${outcome.reason}   ${where}\n`;
 	}
+
 	const shown = outcome.conversation.slice(0, MAX_SHOWN_ENTRIES).map((entry) => `         ${formatEntry(entry)}\n`);
 	const hidden = outcome.conversation.length - MAX_SHOWN_ENTRIES;
 	const more = hidden > 0 ? `         ... ${hidden} more\n` : "";

@@ -43,15 +43,19 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 		if (!(await waitForBuiltFile(PAGE.source))) {
 			throw new CommandError(`the exercise page has not been built: ${howToBuild()}`);
 		}
+
 		const problem = copy(PAGE, file);
 		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
+
 		process.stderr.write(`open this file in a browser: ${pathToFileURL(resolve(file)).href}\n`);
 		const pythonProblem = (await waitForBuiltFile(PYTHON.source))
 			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
 			: whyPythonIsMissing();
 		if (pythonProblem === null) {
 			process.stderr.write(`to use Python in the exercise, keep ${PYTHON_NAME} in the same folder\n`);
-		} else process.stderr.write(`Python will not be available in the exercise: ${pythonProblem}\n`);
+		} else {
+			process.stderr.write(`Python will not be available in the exercise: ${pythonProblem}\n`);
+		}
 	},
 });
 

@@ -67,12 +67,14 @@ export class BriefLog {
 		const record = parseRecord(json)!;
 		learnLabel(this.#names, record);
 		if (!this.#isNews(record)) return;
+
 		const part = PRIME_PARTS[record.msg];
 		// The peer list also has nodes that are gone or were only named, which would contradict the other lines.
 		if (record.msg === "summary") this.#queue.push({ record: { ...record, peer_count: this.#connected.size } });
 		else if (record["exponent"] === 2 && record["ttl"] === 0) this.#addIntroduction(record);
 		else if (part === undefined || record["exponent"] === 2) this.#queue.push({ record });
 		else this.#addToPrime(part, record);
+
 		if (record.level === "info") this.#writeReadyLines();
 		else this.#flush();
 	}
@@ -85,6 +87,7 @@ export class BriefLog {
 	/** Follows the node's state, and returns whether the record tells the user anything new. */
 	#isNews(record: LogRecord): boolean {
 		const { peer, exponent, originator, forwarder } = record;
+
 		switch (record.msg) {
 			case "node started":
 			case "peer joined":
@@ -137,6 +140,7 @@ export class BriefLog {
 			timer !== undefined && first["exponent"] === exponent && isOwn(first) === isOwn(record) && !(part in prime!);
 		const line = this.#queue.find(canMerge) ?? this.#openLine({ record, prime: {} });
 		const prime = Object.assign(line.prime!, { [part]: record });
+
 		if (part !== "gossip") this.#knownExponents.add(exponent);
 		if (prime.gossip !== undefined && (prime.found ?? prime.confirmed) !== undefined) this.#release(line);
 	}
@@ -176,12 +180,14 @@ export class BriefLog {
 		const day = new Date(at).toDateString();
 		if (day !== this.#day) this.#terminal.write(`${paint.dim(day)}\n`);
 		this.#day = day;
+
 		// Several nodes may share a terminal, so each line names its node.
 		const start = sanitize(`${timeOfDay(at)} [${node > MAX_READABLE_ID ? (this.#names[node] ?? node) : node}]`);
 		const indent = stringWidth(start);
 		const room = (this.#terminal.columns || Infinity) - indent - 1;
 		const wordings = texts.map(sanitize);
 		const fitting = wordings.find((text) => stringWidth(text) <= room);
+
 		// Leave a text with a very long word to the terminal, so that a path or a link can be copied in one piece.
 		const shortest = wordings.at(-1) ?? "";
 		const mustWrap = fitting === undefined && shortest.split(" ").every((word) => stringWidth(word) <= room);

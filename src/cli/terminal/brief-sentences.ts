@@ -97,10 +97,12 @@ export function primeSentence({ gossip, found, accepted, confirmed }: PrimeRecor
 			(detail) => `found ${prime}${gossip ? `, and ${gossipText(gossip, "it", [], detail)}` : ""}`,
 		);
 	}
+
 	if (gossip === undefined) {
 		if (confirmed === undefined) return says("news", `accepted ${prime}${credit(latest, "originator")}`);
 		return says("news", `confirmed ${prime}${credit(latest, "finder")}`);
 	}
+
 	const verdict = confirmed ? ["confirmed"] : accepted ? ["accepted"] : [];
 	return wordings(verdict.length > 0 ? "news" : "quiet", (detail) => gossipText(gossip, prime, verdict, detail));
 }
@@ -109,6 +111,7 @@ function gossipText(record: LogRecord, what: string, verdict: readonly string[],
 	const ttl = detail === "counts" ? `, ttl ${toText(record["ttl"])}` : ` with ttl ${toText(record["ttl"])}`;
 	const receivers = nodesIn(record, "sent_to", detail);
 	if (record["forwarder"] === null) return `sent ${what} to ${receivers}${ttl}`;
+
 	const via = record["forwarder"] === record["originator"] ? "" : ` via ${nodeIn(record, "forwarder", "ports")}`;
 	const actions = [
 		...verdict,

@@ -8,6 +8,7 @@ export function duration(seconds: number): string {
 	const parts = Object.entries(counts).map(([unit, count]) => ({ unit, count: Math.floor(count) }));
 	const largest = parts.findIndex(({ count }) => count > 0);
 	if (largest < 0) return "0 s";
+
 	const shown = parts.slice(largest, largest + 2).filter(({ count }) => count > 0);
 	return shown.map(({ unit, count }) => `${count} ${unit}`).join(" ");
 }

@@ -82,7 +82,9 @@ export function openLiveView({
 		const frame = { ...screen.size, paint, now: Date.now() };
 		screen.draw(clusterPicture({ ...view(), assignment: assignment?.render(frame.columns) }, frame));
 	};
-	const drawSoon = (): void => void (drawTimer ??= setTimeout(draw, DRAW_DELAY_MS));
+	const drawSoon = (): void => {
+		drawTimer ??= setTimeout(draw, DRAW_DELAY_MS);
+	};
 
 	const onKey = (key: string): void => {
 		assignment?.onKey(key);

@@ -44,6 +44,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		if (!check.update(now() / 1_000, remainingSeconds(progress))) {
 			estimate = { label, check, smoother: new RemainingTime() };
 		}
+
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
 			if (isBacklogged(stream)) return;
 			// Assume 80 columns if the terminal reports a width of 0, as serial lines do.
@@ -88,6 +89,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...times].join(", ");
 		}
 		if (!("iteration" in progress)) return [`${label} ${percent(progress.done, 1)}`, ...times].join(", ");
+
 		const { iteration, iterations, msPerIteration, roundOff, transformLength, errors, isConfirmation } = progress;
 		return [
 			`${label}${isConfirmation ? "," : ""} ${percent(iteration, iterations)}`,

@@ -39,12 +39,17 @@ export function openScreen({ onRedraw, onQuit, onKey }: ScreenEvents) {
 	};
 	const onInput = (bytes: Buffer): void => {
 		const text = bytes.toString("latin1");
-		if (text.includes(CTRL_C) || text === "q") onQuit();
-		else if (text.includes(CTRL_L)) redraw();
-		else if (!text.includes(ESCAPE)) for (const key of text) onKey?.(key);
+		if (text.includes(CTRL_C) || text === "q") {
+			onQuit();
+		} else if (text.includes(CTRL_L)) {
+			redraw();
+		} else if (!text.includes(ESCAPE)) {
+			for (const key of text) onKey?.(key);
+		}
 	};
 	const close = (): void => {
 		if (!isOpen) return;
+
 		isOpen = false;
 		stdout.off("resize", redraw);
 		process.off("SIGCONT", redraw).off("exit", close).off("uncaughtExceptionMonitor", close);

@@ -62,6 +62,7 @@ function fitSentence(line: string, maxWidth: number): string[] {
 function statusLines(states: readonly ShownState[], stopped: readonly string[], maxWidth: number): string[] {
 	const [leader] = states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
 	if (leader === undefined) return [];
+
 	const best = bestInformed(states);
 	const opening = [...primeLines(best ?? leader), ...titled("Largest prime", [describeLargest(leader)])];
 	const search = [...searchSummary(states), ...testLines(states), ...reservationLines(states)];
@@ -81,6 +82,7 @@ function statusLines(states: readonly ShownState[], stopped: readonly string[], 
 		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
 		return [...summary, ...workLines(leader), ...briefOverviewLines(leader), ...asParagraph(search)];
 	}
+
 	// Nodes of the same club share one overview, so it is printed once.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
 	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
@@ -151,6 +153,7 @@ function activityOf(state: ShownState): string {
 	const activity = describeActivity(state, Date.now() / 1_000).sentence;
 	const [first, ...more] = testsWorthShowing(state);
 	if (first === undefined) return activity;
+
 	const purpose = first.purpose === "search" ? "" : " (check)";
 	const parts = [`M${first.exponent}${purpose} ${describeStage(first)}`];
 	if (state.hunt?.paused == null && hasEstimate(first)) parts.push(`${duration(first.to_go)} to go`);
@@ -201,8 +204,10 @@ function titled(title: string, lines: readonly string[]): string[] {
 function searchSummary(states: readonly ShownState[]): string[] {
 	const best = bestInformed(states);
 	if (best === undefined) return [];
+
 	const { gaps, from, to, settled, listed, keys, records, verified_here, on_others_word } = best.search;
 	if (records === 0 && listed === null && !isClubMember(best)) return [];
+
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	const done = [
 		`${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
@@ -210,12 +215,14 @@ function searchSummary(states: readonly ShownState[]): string[] {
 	if (best.reported.has("search.verified_here")) {
 		done.push(`${verified_here} verified by ${best.label}, ${on_others_word} reported by other nodes`);
 	}
+
 	const trust = Object.entries({
 		trusted: keys.known,
 		new: keys.stranger,
 		rejected: keys.wrong + keys.forked,
 	});
 	const others = trust.flatMap(([level, count]) => (count === 0 ? [] : `${count} ${level}`));
+
 	// Don't list the untested gaps if tests take long. Exponents are then chosen at random from a wide window, so gaps
 	// are normal.
 	const hasLongTests = best.hunt?.has_long_tests === true || best.search.reservations.length > 0;

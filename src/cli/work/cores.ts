@@ -31,10 +31,12 @@ const PREFERENCES_WITHOUT_PROOFS = new Set(["4", "100", "101", "102", "104"]);
 export async function withCores(config: WorkConfig, log: (line: string) => void): Promise<WorkConfig> {
 	checkCores(config);
 	if (config.cores === null) return config;
+
 	const assignments = ["worktodo.txt", "worktodo.add"]
 		.flatMap((name) => new Worktodo(readText(join(config.dir, name))).assignments)
 		// Ignore certification assignments, which are too short to affect the choice.
 		.filter(({ type }) => type !== "Cert");
+
 	// An empty list will be filled later, so it says nothing about the amount of work.
 	const expectsMore = config.primenet || assignments.length === 0;
 	const wantsOneThread = config.given.has("threads");

@@ -17,6 +17,7 @@ function creditedName(option: keyof Names, config: Names, log: Log): string | un
 	const name = config[option] ?? "";
 	const characters = Array.from(name);
 	if (characters.length <= MAX_NAME_LENGTH) return name === "" ? undefined : name;
+
 	// Hostnames often differ only at the end, so the truncated part is replaced by a hash.
 	const suffix = option === "computer" ? `-${createHash("sha256").update(name).digest("hex").slice(0, 4)}` : "";
 	const shortened = characters.slice(0, MAX_NAME_LENGTH - suffix.length).join("") + suffix;

@@ -103,6 +103,7 @@ export async function workReports(dir: string, isJson: boolean, index: number | 
 	const own = all.find(({ number }) => number === null);
 	const jobs = all.filter(({ number }) => (index === null ? own === undefined : number === index));
 	if (jobs.length === 0) return workReport(dir, isJson, await askWork(dir), own);
+
 	const reports = jobs.map(async (job) =>
 		workReport(dirname(job.folder), isJson, await askWork(dirname(job.folder)), job),
 	);
@@ -235,8 +236,10 @@ function describeWorker(
 		const isStarting = computing && workers.every((worker) => worker.exponent === undefined);
 		return isStarting ? "has no progress to show yet" : "is idle";
 	}
+
 	const progress = `M${exponent} ${kind} ${percent?.toFixed(2)} %`;
 	if (isPaused) return `${progress}, paused`;
 	if (waitingForDisk.includes(exponent)) return `${progress}, waiting for disk space`;
+
 	return secondsToGo === undefined || !showsTime ? progress : `${progress}, ${duration(secondsToGo)} to go`;
 }

@@ -76,7 +76,9 @@ const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 function parseWorkPreference(text: string): string {
 	const choice = text.trim();
 	if (WORK_PREFERENCES.has(choice)) return choice;
-	for (const [number, name] of WORK_PREFERENCES) if (name === choice) return number;
+	for (const [number, name] of WORK_PREFERENCES) {
+		if (name === choice) return number;
+	}
 	throw new Error(
 		"must be 150 (first-time PRP tests), 151 (double checks), 152 (world-record candidates), 153 (100 million digits), 154 (exponents that need P-1), 160 (cofactors), 161 (cofactor double checks), 4 (P-1 only), or 100 to 102 and 104 (Lucas-Lehmer tests); other work types are not supported",
 	);

@@ -183,6 +183,7 @@ function describe(progress: Progress | undefined, squarings: TestProgress | unde
 		const soFar = squarings?.exponent === progress.exponent ? squarings : { iterations: progress.exponent };
 		return { ...NO_SQUARINGS_YET, ...soFar, ...step };
 	}
+
 	const { iteration, iterations, isConfirmation = false } = progress;
 	return {
 		...progress,

@@ -52,6 +52,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	function estimateSecondsToGo(): number | undefined {
 		const { running, waiting, isUnread } = queue();
 		if (isUnread) return undefined;
+
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
 			return assignment === undefined
@@ -62,6 +63,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			const firstFree = busySeconds.indexOf(Math.min(...busySeconds));
 			busySeconds[firstFree]! += totalSeconds(assignment, testSeconds(assignment.exponent));
 		}
+
 		const seconds = Math.max(...busySeconds);
 		return Number.isFinite(seconds) ? seconds : undefined;
 	}
@@ -75,8 +77,10 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 		const number = running.get(worker)?.number;
 		const total = started + waiting.length;
 		if (number === undefined || total < 2) return [];
+
 		const position = `line ${number} of ${total}`;
 		if (workerSeconds === undefined) return [position];
+
 		const isLast = waiting.length === 0 && running.size === 1;
 		const seconds = isLast ? undefined : secondsToGo();
 		return seconds === undefined ? [position] : [position, `all done in ${duration(Math.max(seconds, workerSeconds))}`];

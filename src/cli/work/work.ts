@@ -73,9 +73,11 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		if (given.primenet && given.user === null) {
 			throw new UsageError("--primenet needs --user: pass your mersenne.org username, or ANONYMOUS");
 		}
+
 		if (argv.service && given["give-back"] !== null) {
 			throw new UsageError("--give-back is a one-time action and cannot be combined with --service");
 		}
+
 		const { dir: folder, nice } = given;
 		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice } as const;
 		return runOrInstall(service, argv, (onState) => startWork(given, onState));
@@ -85,6 +87,7 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	// The work continues if the program that reads its output exits.
 	ignoreOutputErrors();
+
 	const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
 	const progress = workProgress({ workers: config.workers, stream: process.stderr });
 	const credit = creditFor(config, progress.log);
@@ -95,10 +98,12 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;
 		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
 		if (kind === "process-died") problems.failures.set("A computation", { at: performance.now(), cause: line });
+
 		const waiting = kind === undefined ? PROOF_WAITS_FOR_DISK.exec(line) : null;
 		if (waiting !== null) problems.waitingForDisk.add(Number(waiting[1]));
 		progress.log(line);
 	};
+
 	/** Whether every assignment was completed; undefined if the user interrupted the work. */
 	const isAllDone = await withEngine(
 		{
@@ -114,9 +119,11 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 		},
 		(engine, signal) => work(config, credit, progress, engine, problems, signal, onState),
 	);
+
 	progress.clearAll();
-	if (isAllDone === undefined) progress.log("interrupted; run the same command to resume from the last checkpoint");
-	else if (!isAllDone) {
+	if (isAllDone === undefined) {
+		progress.log("interrupted; run the same command to resume from the last checkpoint");
+	} else if (!isAllDone) {
 		throw new CommandError(
 			"some assignments could not be completed and are still in worktodo.txt; see the errors above",
 		);
@@ -190,6 +197,7 @@ async function work(
 		onResult: (worker, result) => {
 			resultCount++;
 			waitingForDisk.delete(Number(result["exponent"]));
+
 			client?.onResult(Number(result["exponent"]));
 			progress.clear(worker);
 			writeStatus(true);
@@ -230,9 +238,11 @@ async function work(
 			if (command !== "pause" && command !== "resume") {
 				return refuse("gimps-node work only supports pause, resume and leave");
 			}
+
 			const obeying = pauses.obey(command);
 			writeStatus(true);
 			const outcome = await obeying;
+
 			// Write the status again, to include any warning about a failed save.
 			writeStatus(true);
 			return say(`the work ${outcome}`);
@@ -274,34 +284,44 @@ async function work(
 		await folder.restoreHiddenLines();
 		markSentByPrime95(dir, log);
 		onState("running");
+
 		const warning = warningAboutPreference(config.workpref ?? (client && storedPreference(dir)) ?? "");
 		if (warning !== undefined) log(`warning: ${warning}`);
+
 		const leave = async (): Promise<true> => {
 			await finishLeaving({ workers, client, dir, dataDir, signal, log });
 			onState("left");
 			return true;
 		};
+
 		if (client === undefined) {
 			const isDone = await workers.run();
 			return workers.hasLeft ? await leave() : isDone;
 		}
 		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
+
 		await client.begin();
 		signal.addEventListener("abort", () => void client.stop());
+
 		for (;;) {
 			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched before they start.
 			// Otherwise they keep running, and AutoPrimeNet fetches work in the background.
 			const hasReachedServer = !exitWhenDone || (await client.exchange());
 			signal.throwIfAborted();
+
 			const countBefore = resultCount;
 			client.start();
+
 			const isDone = await workers.run();
 			await client.stop();
 			if (workers.hasLeft) return await leave();
+
 			// Loop again if there are new results: the next exchange with the server uploads them, and may fetch more work.
 			if (resultCount > countBefore || (await client.awaitOtherWork())) continue;
+
 			requireAllSent(dir);
 			if (hasReachedServer) return isDone;
+
 			throw new CommandError(
 				"could not request work from the GIMPS server (see the error above); nothing is lost, so try again later",
 			);
@@ -344,7 +364,11 @@ function openSession(
 		// Subtract 1, because AutoPrimeNet fetches one assignment more than --num-cache.
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
-	const onFailure = (cause: string): void => void failures.set("AutoPrimeNet", { at: performance.now(), cause });
+
+	const onFailure = (cause: string): void => {
+		failures.set("AutoPrimeNet", { at: performance.now(), cause });
+	};
+
 	const dailyHours = hoursPerDay(hours);
 	const testSeconds = (exponent: number): number => (engine.estimateSeconds(exponent) * 24) / dailyHours;
 	const dataDir = join(dir, DATA_DIR);
@@ -379,6 +403,7 @@ async function proofFor(
 	log(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS does not use proofs below power ${MIN_ACCEPTED_POWER}`}`,
 	);
+
 	// On a full disk, wait for space to write the proof. Recording the result without it would delete the saves needed to
 	// build it.
 	return proof && { ...proof, waitsForDiskSpace: true };

@@ -33,8 +33,10 @@ export function timeLeft(progress: Progress): { readonly seconds: number; readon
 	const measured = paceOfResults(progress);
 	const pace = measured ?? sum(running.map(({ exponent, seconds }) => workOf(exponent) / seconds));
 	if (pace === 0) return null;
+
 	const open = sum(left.map(({ exponent, count }) => count * workOf(exponent)));
 	const begun = sum(running.map(({ exponent, done }) => done * workOf(exponent)));
+
 	// A test cannot be split between machines, so the slowest running test is a lower bound.
 	const slowest = running.reduce((most, { done, seconds }) => Math.max(most, (1 - done) * seconds), 0);
 	return { seconds: Math.max(slowest, (open - begun) / pace), isFirstGuess: measured === null };

@@ -33,6 +33,7 @@ export class MemberList {
 	update(machines: readonly Machine[]): void {
 		const previous = this.#members;
 		this.#members = new Map();
+
 		const listed = ORDER.flatMap((wanted) => machines.filter(({ trust }) => trust === wanted)).slice(0, MAX_MEMBERS);
 		const nameOf = memberNames(listed);
 		for (const { key, id, trust, name, tests, factors, checks, lastContact } of listed) {
@@ -40,6 +41,7 @@ export class MemberList {
 			const state = { ...identity, state: STANDING_OF_TRUST[trust], tests, factors, checks, last_contact: lastContact };
 			const shownName = nameOf(key);
 			this.#members.set(key, { state, shownName });
+
 			const old = previous.get(key);
 			const isChanged = shownName !== old?.shownName || id !== old.state.id;
 			if (trust !== "own" && name !== "" && isChanged) this.#emit("member-named", { key, peer: id, member: shownName });

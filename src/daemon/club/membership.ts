@@ -52,6 +52,7 @@ export class Membership {
 	constructor(config: NodeConfig, node: Dependencies) {
 		this.#config = config;
 		this.#node = node;
+
 		this.#ownStatus = new OwnStatus(config, node);
 		this.#club = new Club(config, node, this.#ownStatus);
 		this.#members = new MemberList(node.labels, node.recorder.write);
@@ -63,6 +64,7 @@ export class Membership {
 	/** Call this only after the stored results are loaded. */
 	start(): void {
 		const { self, database, feed } = this.#node;
+
 		// Publish the node's name only if it was set with --name, because the default may reveal the computer's host name.
 		const publishedName = database.summaries.get(self.key)?.name ?? "";
 		const { name } = this.#config;
@@ -105,11 +107,14 @@ export class Membership {
 	async warnOfSoleCopies(isLeaving: boolean): Promise<void> {
 		const { recorder } = this.#node;
 		this.#soleCopies.updateKeepers(this.#club.invitedMachines());
+
 		const own = await this.#soleCopies.find();
 		if (own !== null) recorder.write("only-copy", { ...own, hint: this.#soleCopies.remedy });
+
 		const machines = isLeaving ? this.#club.invitedMachines() : [];
 		const kept = await this.#soleCopies.findOfClub(machines);
 		if (kept !== null) recorder.write("only-copy", { ...kept, hint: this.#soleCopies.clubRemedy });
+
 		const offline = await this.#soleCopies.findOffline(machines);
 		if (offline !== null) recorder.write("copies-offline", offline);
 	}
@@ -158,12 +163,15 @@ export class Membership {
 		this.#isStale = false;
 		const view = this.#club.observe();
 		if (view === null) return;
+
 		this.#members.update(view.machines);
 		if (this.#club.isClub) this.#soleCopies.updateKeepers(view.machines);
 		this.#club.report(view);
 		if (this.#hasLoggedDistantWork || this.#config.workers === 0) return;
+
 		const distant = distantWork(view.shared, this.#config);
 		if (distant === null) return;
+
 		this.#hasLoggedDistantWork = true;
 		const hint = "to search together, all nodes need the same --from and --to, or the same invitation";
 		this.#node.recorder.write("range-apart", { from: this.#config.from, others: distant, hint });

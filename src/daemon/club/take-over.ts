@@ -78,6 +78,7 @@ export class TakeOver {
 		const neighbours = await findNeighbours(this.#node.folder);
 		const keys = keysCalled(String(target), view.machines);
 		const reserved = reservationsOfOthers(view).filter(({ exponent, key }) => exponent === target || keys.has(key));
+
 		// Also include unreserved tests that have a save file: a short test is never reserved, and a long test's
 		// reservation may have expired.
 		const saved = neighbours
@@ -93,9 +94,11 @@ export class TakeOver {
 					: `no member called ${target} has reserved anything`;
 			return refuse(`${what} in this node's range: gimps-node status lists the reservations`);
 		}
+
 		const answers = await Promise.all(Array.from(wanted, (exponent) => this.#take(exponent, view, neighbours)));
 		const lines = answers.flatMap((answer) => answer.lines);
 		if (answers.every(({ isRefused }) => isRefused === true)) return { lines, isRefused: true, isFinal: true };
+
 		return say(
 			...lines,
 			"testing starts as soon as a worker is free; if the member returns, whoever is further along continues",
@@ -107,6 +110,7 @@ export class TakeOver {
 		const isBegun = this.#has(exponent);
 		const whyKept = isBegun ? await this.#reasonToKeep(exponent, neighbours) : undefined;
 		if (whyKept !== undefined) return refuse(`the node already has M${exponent}, ${whyKept}`);
+
 		const nameOf = machineNames(view.machines);
 		const rivals = reservationsOfOthers(view).filter((each) => each.exponent === exponent);
 		const holders = rivals.map(({ key }) => view.machines.find((machine) => machine.key === key)!);
@@ -116,6 +120,7 @@ export class TakeOver {
 				`M${exponent} stays with ${nameOf(connected)}, who is connected: gimps-node drop ${exponent} on that machine releases it`,
 			);
 		}
+
 		const ofHolders = neighbours.filter(({ key }) => rivals.some((rival) => rival.key === key));
 		const withSave = neighbours.filter(({ saves }) => saves.has(exponent));
 		const keeper = await findActive(rivals.length > 0 ? ofHolders : withSave);
@@ -124,6 +129,7 @@ export class TakeOver {
 				`M${exponent} stays with ${keeper.name} (${describeWhereabouts(keeper)}): stop or cancel that first`,
 			);
 		}
+
 		const sources = [...new Set([...withSave, ...ofHolders])];
 		let start: Start;
 		try {
@@ -136,13 +142,17 @@ export class TakeOver {
 		} finally {
 			if (isBegun) computation.resume();
 		}
+
 		if (isBegun && !start.isAdopted) return refuse(`the node already has M${exponent}; ${start.description}`);
 		feed({ type: "take-over", exponent, savedShare: start.savedShare });
+
 		if (!this.#has(exponent)) {
 			return refuse(`the node will ignore the reservation of M${exponent} and test it in turn; ${start.description}`);
 		}
+
 		const member = holders[0] === undefined ? sources[0]!.name : nameOf(holders[0]);
 		recorder.write("test-taken-over", { exponent, member });
+
 		const reported = rivals[0] === undefined ? "" : `, who last reported ${formatShare(rivals[0].done)}`;
 		return say(`the node has taken over M${exponent} from ${member}${reported}`, start.description);
 	}
@@ -167,12 +177,14 @@ export class TakeOver {
 		if (existsSync(programFolder(folder, exponent))) {
 			return `in a test that cannot use another save: run gimps-node drop ${exponent}, and repeat this command`;
 		}
+
 		return undefined;
 	}
 
 	async #adoptFurthest(exponent: number, sources: readonly Neighbour[]): Promise<Start> {
 		const { adoptTest } = await import("../../engine/adopt-test.ts");
 		const to = this.#node.folder;
+
 		const maxBytes = this.#config["proof-disk"] * 2 ** 30;
 		const ownShare = (await savedShares(to)).get(exponent) ?? 0;
 		const shareIn = ({ saves }: Neighbour): number => saves.get(exponent) ?? 0;
@@ -187,10 +199,12 @@ export class TakeOver {
 			}
 			obstacle ??= adoption.obstacle;
 		}
+
 		if (ownShare > 0) {
 			const remark = obstacle === undefined ? "" : `; the other test is further along, but ${obstacle}`;
 			return { isAdopted: false, savedShare: ownShare, description: continuing(ownShare, basename(to)) + remark };
 		}
+
 		obstacle ??= `no node-* folder in ${dirname(to)} has a save of it`;
 		return {
 			isAdopted: false,

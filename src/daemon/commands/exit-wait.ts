@@ -29,6 +29,7 @@ export function createExitWait(config: Pick<NodeConfig, "exit-when-done">, node:
 		const obstacle = node.core.isLeaving || config["exit-when-done"] ? node.core.exitObstacle : null;
 		return obstacle && describeObstacle(obstacle, node);
 	};
+
 	let timer: NodeJS.Timeout | undefined;
 	let previous: string | null = null;
 	let logged: string | null = null;
@@ -40,9 +41,12 @@ export function createExitWait(config: Pick<NodeConfig, "exit-when-done">, node:
 		}
 		previous = reason;
 	};
+
 	return {
 		describe,
-		start: () => void (timer = setInterval(check, CHECK_INTERVAL_MS).unref()),
+		start: () => {
+			timer = setInterval(check, CHECK_INTERVAL_MS).unref();
+		},
 		stop: () => clearInterval(timer),
 	};
 }

@@ -33,24 +33,31 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere) {
 		reasons.push("this node has not verified that");
 	}
+
 	if (!status.isInRange) reasons.push("it is outside this node's range");
 	if (isListed) reasons.push("an imported list marks it as composite");
-	if (status.isLeftToOthers) reasons.push("this node has left the test to another node, but has kept its save");
-	else if (begunFor !== undefined) {
+
+	if (status.isLeftToOthers) {
+		reasons.push("this node has left the test to another node, but has kept its save");
+	} else if (begunFor !== undefined) {
 		reasons.push(`this node has started to ${begunFor === "own-block" ? "test" : "check"} it`);
 	}
+
 	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo reverses this`);
 	for (const { key, done, expiresAt } of reservations) {
 		reasons.push(
 			`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}; that expires on ${formatTime(expiresAt / 1_000)} unless it is renewed`,
 		);
 	}
+
 	if (isOpen && reservations.length === 0) {
 		for (const key of status.leasedBy) reasons.push(`${nameOf(key)} has leased its block`);
 	}
+
 	if (isOpen && status.isPostponed && begunFor === undefined) {
 		reasons.push("its test is postponed, since the published result may yet be confirmed");
 	}
+
 	if (status.isProofOffered && !status.isVerifiedHere && state !== "factored") {
 		reasons.push(
 			status.isProofMissing
@@ -58,6 +65,7 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 				: "a proof is available, but this node has not verified it",
 		);
 	}
+
 	if (isOpen && reasons.length === 0) reasons.push("as far as this node knows, nobody has started it");
 	const isHearsay = state === "double-checked" && !status.isVerifiedHere;
 	return [

@@ -16,6 +16,7 @@ export async function createSearchEngine(
 	signal: AbortSignal = new AbortController().signal,
 ): Promise<SearchEngine> {
 	if (commands.length === 0) return createEngine(options);
+
 	const { recognise } = await import("./cards/recognise.ts");
 	const { createProgramEngine } = await import("./cards/program-engine.ts");
 	try {

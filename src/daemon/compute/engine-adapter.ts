@@ -200,16 +200,20 @@ export class EngineAdapter {
 			onFailure("search-failed", error);
 			return this.#answerFailure(test);
 		}
+
 		this.#failurePause.onResult();
 		this.testsDone++;
 		this.#dependencies.onResult?.(result);
+
 		const outcome = outcomeOf(result, proof);
 		if (outcome.kind !== "factor") onResidue(exponent, outcome);
+
 		// Discard the proof of a cancelled test. Its result is not published, so no node will ask for the proof.
 		if (!this.#removeIfCurrent(test)) {
 			if (proof !== undefined) proofs.drop(proof.hash);
 			return this.#removeUnusedProof(exponent);
 		}
+
 		const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
 		// Mark the test's files for deletion, except for a prime, whose confirmation run needs the save file.
 		if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
@@ -248,15 +252,19 @@ export class EngineAdapter {
 				...trackProgress(test),
 				...request,
 			}));
+
 		if (isConfirmation) {
 			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
 		}
+
 		// Before a retest, delete the previous test's final save file, which may remain if the node stopped right after
 		// that test.
 		if (isCompositeHere(exponent)) this.#answered.add(exponent);
 		if (this.#answered.has(exponent)) await this.forget([exponent]);
+
 		const plan = await this.#chooseKindAndProof(exponent, kind);
 		if (plan.proof === undefined && plan.planProof === undefined) return run(plan);
+
 		const result = await run({ ...plan, confirm: false });
 		return result.prime && result.proof === undefined ? run({ kind: result.kind }) : result;
 	}
@@ -283,6 +291,7 @@ export class EngineAdapter {
 		if (requestedKind !== "LL" && searchEngine.programs?.accept(exponent) === true) {
 			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
 		}
+
 		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the time estimate is only a
 		// guess, so a proof in progress is always continued.
 		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
@@ -300,13 +309,16 @@ export class EngineAdapter {
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
 		const { checkEngine, onFailure } = this.#dependencies;
+
 		if (exponent < MIN_ENGINE_EXPONENT) {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
+
 		// Run a new test even if the search is testing this exponent, because the search may be waiting for spare CPU time.
 		const test: RunningTest = { exponent };
 		this.#claimTests.add(test);
+
 		try {
 			const result = await checkEngine.test(exponent, {
 				signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS),

@@ -81,9 +81,11 @@ export class KnownLists {
 			const end = to ?? Number.MAX_SAFE_INTEGER;
 			if (this.#store?.isDeleted === true) this.#forgetLists();
 			if (this.#isStopped || (this.#store === null && !KnownStore.existsIn(dataDir))) return;
+
 			this.#store ??= new KnownStore(dataDir);
 			const { latestImport } = this.#store;
 			if (latestImport === this.#lastListId) return;
+
 			const composites: number[] = [];
 			let above: number | undefined = from - 1;
 			while (above !== undefined) {
@@ -93,6 +95,7 @@ export class KnownLists {
 				await nextTurn();
 				if (this.#isStopped) return;
 			}
+
 			this.#composites = Uint32Array.from(composites);
 			this.#lastListId = latestImport;
 			this.counts = this.#store.counts(from, end);
@@ -178,10 +181,12 @@ export class KnownLists {
 		const store = this.#store;
 		const newestList = this.#lastListId;
 		if (store === null || !hasRoom() || store.lastImportPublishedBy(key) === newestList) return;
+
 		// The lock makes nodes that share known.sqlite publish one at a time, so later nodes can skip the factors already
 		// received from the first.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
+
 		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1))) {
 			store.markPublished(key, newestList);
 		}
@@ -196,6 +201,7 @@ export class KnownLists {
 			const last = factors.at(-1);
 			if (last === undefined) return true;
 			above = last.exponent;
+
 			// Verify each imported factor by division, because this node will publish it under its own signature.
 			const newFactors = factors.filter(
 				({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor),
@@ -203,9 +209,11 @@ export class KnownLists {
 			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
 			do await sleep(JOURNAL_POLL_INTERVAL_MS);
 			while (!this.#isStopped && (unpublishedRecords() ?? 0) > 0);
+
 			const isStored = checkpoint();
 			while (!this.#isStopped && !isStored()) await sleep(JOURNAL_POLL_INTERVAL_MS);
 		}
+
 		return false;
 	}
 }

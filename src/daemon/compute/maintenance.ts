@@ -31,6 +31,7 @@ export function createMaintenance(dependencies: Dependencies): { start(): void; 
 function maintain(dependencies: Dependencies, logProgress: ReturnType<typeof createProgressLog>): void {
 	const { now, core, computation, recorder, isStorageFailing } = dependencies;
 	const { engines, tests, proofs, workDone, cpuSeconds } = computation;
+
 	// After a grace period, delete the saves of finished tests and of resolved exponents. The save files of double
 	// checks that will resume are kept.
 	for (const engine of engines) {
@@ -38,11 +39,14 @@ function maintain(dependencies: Dependencies, logProgress: ReturnType<typeof cre
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	}
+
 	if (core.unpublishedRecords === 0 && !isStorageFailing()) {
 		void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
 	}
+
 	const work = { testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds: cpuSeconds() };
 	logProgress({ now: now(), above: core.status().searchedAbove, testing: tests.running(), ...work });
+
 	for (const { exponent, done, to_go } of proofs.running()) {
 		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
 	}

@@ -10,9 +10,11 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 	const alerted = new Set<number>();
 	events.subscribe((name, fields) => {
 		if (!PRIME_EVENTS.has(name)) return;
+
 		const { exponent } = fields as { readonly exponent: number };
 		const isNew = !isKnownMersenne(exponent);
 		if (alerted.has(exponent) || (name === "prime-confirmed" && !isNew)) return;
+
 		alerted.add(exponent);
 		if (isNew) events.emit("new-prime", { exponent, hint: "see docs/hunting/results.md for what to do next" });
 		runOnPrime(command, exponent, (reason) => events.emit("on-prime-failed", { exponent, reason }));
@@ -22,6 +24,7 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 /** Starts the command of --on-prime, if there is one, and does not wait for it. */
 export function runOnPrime(command: string | null, exponent: number, onFailure: (reason: string) => void): void {
 	if (command === null || command === "") return;
+
 	const env = { ...process.env, GIMPS_EXPONENT: String(exponent), GIMPS_IS_NEW: String(!isKnownMersenne(exponent)) };
 	try {
 		// The command's output goes to stderr, because stdout carries the log or the results.

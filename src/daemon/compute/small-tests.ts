@@ -46,7 +46,9 @@ export class SmallTests {
 			squarings: () => engine.squarings() + (prompt?.squarings() ?? 0) + this.squarings,
 			cpuSeconds: () => engine.cpuSeconds() + (prompt?.cpuSeconds() ?? 0),
 			hangs: () => [engine, prompt].flatMap((each) => each?.hangs?.() ?? []),
-			close: async () => void (await Promise.all([engine.close(), prompt?.close()])),
+			close: async () => {
+				await Promise.all([engine.close(), prompt?.close()]);
+			},
 		};
 	}
 
@@ -72,6 +74,7 @@ export class SmallTests {
 	async #lucasLehmer(exponent: number, signal: AbortSignal | undefined): Promise<ResidueResult> {
 		const startedAt = performance.now();
 		const iterations = exponent - 2;
+
 		// The test does not apply to 2^2 - 1, which is prime.
 		let residue = exponent === 2 ? 0n : 4n;
 		for (let done = 0; done < iterations; done += STEPS_PER_TURN) {
@@ -79,6 +82,7 @@ export class SmallTests {
 			signal?.throwIfAborted();
 			residue = lucasLehmerSteps(exponent, residue, Math.min(STEPS_PER_TURN, iterations - done));
 		}
+
 		this.squarings += iterations;
 		return {
 			exponent,

@@ -18,10 +18,12 @@ export class LogNames {
 	fieldsFor(event: EventName, fields: object): Record<string, string> {
 		const values = fields as Readonly<Record<string, unknown>>;
 		if (event !== "member-named" && event !== "key-proved") return this.#namesIn(values);
+
 		const { key, peer, member } = fields as NodeEvents["member-named"];
 		if (peer !== null) this.#keysById.set(peer, key);
 		if (event === "member-named") this.#namesByKey.set(key, member);
 		for (const map of [this.#namesByKey, this.#keysById]) dropOldest(map, MAX_REMEMBERED);
+
 		// "member-named" and "key-proved" lines need no names, since they themselves link an id to a key.
 		return {};
 	}
@@ -36,6 +38,7 @@ export class LogNames {
 			const name = this.#namesByKey.get(key) ?? fallback;
 			if (name !== undefined) names[`${field}_name`] = name;
 		}
+
 		return names;
 	}
 }
@@ -45,6 +48,7 @@ const LABELLED_FIELDS = [...NODE_ID_FIELDS, "forwarder", "sent_to", "peers"];
 /** The labels for the ids and the key in a log line. A label that only repeats its id or key is omitted. */
 export function labelFields({ labels, nodeId }: EventBus, fields: object): Record<string, string | string[]> {
 	if (labels === undefined) return {};
+
 	const values = fields as Readonly<Record<string, unknown>>;
 	const added: Record<string, string | string[]> = nodeId > MAX_READABLE_ID ? { node_label: labels.ofId(nodeId) } : {};
 	for (const field of LABELLED_FIELDS) {
@@ -57,6 +61,7 @@ export function labelFields({ labels, nodeId }: EventBus, fields: object): Recor
 			if (label !== String(value)) added[`${field}_label`] = label;
 		}
 	}
+
 	const { key } = values;
 	const owner = typeof key === "string" ? labels.ofKey(key) : undefined;
 	return owner === undefined || owner.startsWith("key ") ? added : { ...added, key_label: owner };

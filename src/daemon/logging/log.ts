@@ -23,6 +23,7 @@ const READABLE_FIELDS: pino.LoggerOptions = {
 export function openLog(events: EventBus, { level, hasPinoFields, show }: LogOptions) {
 	let linesLost = 0;
 	ignoreOutputErrors({ onLost: () => linesLost++, onRecovered: (lines) => events.emit("log-lost", { lines }) });
+
 	const logger = pino(
 		{ level, ...(hasPinoFields ? {} : READABLE_FIELDS) },
 		{ write: (line) => (show === undefined ? process.stdout.write(line) : show(line.trimEnd())) },

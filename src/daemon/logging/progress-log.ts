@@ -34,6 +34,7 @@ export function createProgressLog(
 		const isWatched = above !== null && testing.every(({ program }) => program === undefined);
 		const isIdle = isWatched && testsDone === lastWork.testsDone && cpuSeconds === lastWork.cpuSeconds;
 		if (!isIdle) lastWork = { at: now, testsDone, cpuSeconds };
+
 		const tests = testing.filter(({ purpose }) => purpose !== "claim");
 		if (above !== null) {
 			const counts = { tests_running: tests.length, tests_done: testsDone, squarings };
@@ -41,8 +42,10 @@ export function createProgressLog(
 			const idle = isIdle ? { seconds_idle: Math.round((now - lastWork.at) / 1_000) } : {};
 			recorder.write("searching", { above, exponent: null, ...(first && describe(first)), ...counts, ...idle });
 		}
+
 		const longTests = tests.filter((test) => 1_000 * test.to_go >= OTHER_TESTS_INTERVAL_MS);
 		if (longTests.length === 0 || now - otherTestsAt < OTHER_TESTS_INTERVAL_MS) return;
+
 		otherTestsAt = now;
 		for (const test of longTests) recorder.write("test-progress", describe(test));
 	};

@@ -29,9 +29,11 @@ export async function addressWarnings(
 			warnings.push(`${host} is ${address} here, which is a loopback address; pass ${option} 0.0.0.0`);
 		}
 	}
+
 	const advertised = parseAddress(config.advertise ?? "")?.host ?? "";
 	if (isIPv4(bound) && isIPv6(advertised)) {
 		warnings.push(`it advertises the IPv6 address ${advertised}, but listens only on IPv4; pass --host ::`);
 	}
+
 	return warnings;
 }

@@ -42,11 +42,13 @@ export class Clones {
 		// Skip ids that are not derived from a key, because nodes with the same --id need not be clones. Such conflicts are
 		// reported by protocol/links/id-conflicts.ts.
 		if (id < MIN_KEY_DERIVED_ID) return;
+
 		const now = this.#now();
 		const runs = this.#runs.get(id) ?? new Map<string, Run>();
 		const run = { host, firstAt: runs.get(token)?.firstAt ?? now, lastAt: now };
 		dropOldest(runs.set(token, run), MAX_RUNS_PER_ID);
 		dropOldest(this.#runs.set(id, runs), MAX_IDS);
+
 		const overlaps = ({ firstAt, lastAt }: Run): boolean =>
 			Math.min(now - firstAt, lastAt - run.firstAt) >= MIN_OVERLAP_MS;
 		const other = runs.values().find((each) => each !== run && now < each.lastAt + SHOWN_MS && overlaps(each));

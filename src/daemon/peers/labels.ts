@@ -90,9 +90,11 @@ export class Labels {
 	aliasOf(id: number | null, key: string | undefined): string | undefined {
 		const isSigned = key !== undefined && this.#index.namedKeys.has(key) && this.#dependencies.signedNameOf(key) !== "";
 		if (id === null || isSigned) return undefined;
+
 		const node = this.#find(id) ?? {};
 		const { lanName, dialledName, visitorName, address } = node;
 		if (lanName === undefined) return visitorName ?? (id > MAX_READABLE_ID ? (dialledName ?? address) : undefined);
+
 		// Equal names conflict only at different addresses, because a machine that replaces its key reappears with the same
 		// name and address.
 		const isNamesake = (other: KnownNode): boolean =>
@@ -122,6 +124,7 @@ export class Labels {
 		const node = this.#findOrAdd(id);
 		if (name !== undefined) node.visitorName = name;
 		if (loopback || isVisitor === true || swarmKey !== undefined) return;
+
 		node.address ??= host;
 		const dialled = parseAddress(address);
 		if (dialled !== undefined && isName(dialled.host)) {

@@ -21,6 +21,7 @@ const LOOKUP_WAIT_MS = 3_000;
  */
 export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 	if (config.followsOwnAddress !== undefined) return config;
+
 	const host = config.given.has("host") ? config.host : (await needsIpv6(config)) ? "::" : "0.0.0.0";
 	const isWildcard = ["0.0.0.0", "::"].includes(host);
 	const ownHost = isWildcard ? (ownAddresses()[0] ?? (host === "::" ? ownIpv6Addresses()[0] : undefined)) : host;
@@ -36,11 +37,14 @@ export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
 	const hosts = [...peers, advertise ?? ""].flatMap((address) => parseAddress(address)?.host ?? []);
 	if (hosts.some((host) => host.includes(":"))) return true;
+
 	const own = ownIpv6Addresses();
 	if (own.length === 0) return false;
 	if (ownAddresses().length === 0) return true;
+
 	const signal = AbortSignal.timeout(LOOKUP_WAIT_MS);
 	setMaxListeners(0, signal);
+
 	const names = (hosts.length === 0 ? [hostname()] : hosts).filter((host) => isName(host) && !isLoopback(host));
 	const answers = await Promise.all(names.map((name) => resolveName(name, signal).catch(() => [])));
 	return answers.some((found) => {
@@ -68,6 +72,7 @@ export function createAddressWatcher(
 	const choose = createAddressChooser();
 	let current = parseAddress(advertise ?? "")?.host;
 	let timer: NodeJS.Timeout | undefined;
+
 	const check = (): void => {
 		if (followsOwnAddress !== true) return;
 		// Ignore the IPv6 addresses of outgoing links if the node listens only on IPv4.
@@ -76,6 +81,7 @@ export function createAddressWatcher(
 		current = host;
 		onChange(formatAddress({ host, port }));
 	};
+
 	const start = (): void => {
 		if (followsOwnAddress === true) timer = setInterval(check, ADDRESS_CHECK_INTERVAL_MS).unref();
 	};

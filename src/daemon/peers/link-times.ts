@@ -20,7 +20,9 @@ export class LinkTimes {
 	constructor(file: string | null) {
 		this.#file = file;
 		const stored = file === null ? [] : attempt(() => Object.entries(JSON.parse(readTextSync(file))), []);
-		for (const [key, time] of stored) if (isCount(time)) this.#byKey.set(key, time);
+		for (const [key, time] of stored) {
+			if (isCount(time)) this.#byKey.set(key, time);
+		}
 	}
 
 	/** Returns 0 for a key that has never been connected. */
@@ -39,9 +41,11 @@ export class LinkTimes {
 			dropOldest(this.#byKey.set(key, Math.ceil(now)), MAX_KEYS);
 			dropOldest(this.#ofThisRun.add(key), MAX_KEYS);
 		}
+
 		const isChanged = connected.join() !== this.#connected.join();
 		this.#connected = connected;
 		if (!isChanged && (connected.length === 0 || now < this.#savedAt + SAVE_EVERY_SECONDS)) return;
+
 		this.#savedAt = now;
 		this.save();
 	}

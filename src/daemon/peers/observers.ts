@@ -40,10 +40,12 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 		if (name !== undefined) labels.setLanName(self.id, name);
 		if (config.advertise !== null) labels.setAddress(self.id, config.advertise);
 	}
+
 	for (const { finder, message } of database.restored.primes) {
 		const address = fieldsOf(message)["msg_originator_addr"];
 		if (finder !== self.id && typeof address === "string") labels.setAddress(finder, address);
 	}
+
 	const clones = new Clones(self.id, now, (peer, hint) => emit("clone-found", { peer, hint }));
 	const advertised = new AdvertisedAddress(config, {
 		isBridged: isBridgedContainer(),
@@ -56,10 +58,12 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 			// No network can break a link within this machine. It ends because its user stops, resets or cuts off a node.
 			if (!isLoopback(parseAddress(address)?.host ?? "")) unstableLinks.onOpened(now(), peer);
 		}
+
 		if (name === "link-closed") {
 			const { peer, reason, still_linked: isStillLinked } = fields as NodeEvents["link-closed"];
 			if (isStillLinked !== true) unstableLinks.onClosed(now(), peer, reason);
 		}
+
 		if (name === "address-changed") {
 			const { address } = fields as NodeEvents["address-changed"];
 			advertised.onChanged(address);
@@ -67,6 +71,7 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 		}
 		emit(name, fields);
 	};
+
 	const nameExchange = new NameExchange({ id: self.id, usesLan: config.lan, labels, clones, advertised });
 	return { labels, advertised, clones, unstableLinks, nameExchange, observeAndEmit };
 }

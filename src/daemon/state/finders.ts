@@ -18,13 +18,16 @@ export function findersOf(
 ): Finders {
 	const claims = core.primeClaims().sort((a, b) => rankOf(b) - rankOf(a) || b.exponent - a.exponent);
 	if (claims.length === 0 && state.biggest_prime === 2) return { claims: [], claims_omitted: 0, ofLargest: null };
+
 	// Pass all members' names, so that duplicate names can be disambiguated.
 	const nameOf = memberNames(database.summaries.names());
 	const describe = (finder: Candidate | undefined) => {
 		if (finder === undefined) return { finder: null, finder_label: null, is_own: false };
+
 		// Match by id if the finder's key is unknown: a PRIME loses its signature when a node without a key forwards it.
 		const machine = machines.find(({ key, id }) => (finder.key === null ? id === finder.id : key === finder.key));
 		const key = finder.key ?? machine?.key;
+
 		// Prefer the machine's known id. If no PRIME message named the finder, `finder.id` was merely derived from its key.
 		const id = finder.id > MAX_READABLE_ID ? (machine?.id ?? finder.id) : finder.id;
 		const isOwn = key === undefined ? id === state.id : key === state.key;
@@ -35,6 +38,7 @@ export function findersOf(
 				: memberLabel(key, id, name, labels.aliasOf(id, key));
 		return { finder: name, finder_label: label, is_own: isOwn };
 	};
+
 	const { biggest_prime: exponent, biggest_prime_sender: sender } = state;
 	const largest = claims.find((claim) => claim.exponent === exponent) ?? { exponent, testers: [] };
 	return {

@@ -27,6 +27,7 @@ export function findEasyFactor(exponent: number): number | undefined {
 			if (powerModulo(2, exponent, candidate) === 1) return candidate;
 		}
 	}
+
 	return undefined;
 }
 

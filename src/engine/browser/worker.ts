@@ -34,10 +34,13 @@ const controllers = new Map<number, AbortController>();
 let queue = Promise.resolve();
 
 addEventListener("message", ({ data }) => {
-	if (data.type === "kernel") setKernel(data.bytes);
-	else if (data.type === "cancel") controllers.get(data.exponent)?.abort();
-	else if (data.type === "rest") setPaused(data.isResting);
-	else {
+	if (data.type === "kernel") {
+		setKernel(data.bytes);
+	} else if (data.type === "cancel") {
+		controllers.get(data.exponent)?.abort();
+	} else if (data.type === "rest") {
+		setPaused(data.isResting);
+	} else {
 		const { exponent } = data;
 		const abort = new AbortController();
 		controllers.set(exponent, abort);
@@ -52,17 +55,21 @@ addEventListener("message", ({ data }) => {
 
 async function test(request: Extract<ToEngine, { type: "test" }>, signal: AbortSignal): Promise<void> {
 	const { exponent, resume, factorFirst } = request;
+
 	// yieldToEventLoop() blocks while the engine is paused, which keeps a paused tab from starting to factor.
 	await yieldToEventLoop();
 	signal.throwIfAborted();
+
 	const factor = factorFirst ? findEasyFactor(exponent) : undefined;
 	if (factor !== undefined) return postMessage({ type: "factored", exponent, factor: String(factor) });
+
 	let latest = resume;
 	const write = ({ state }: Save): Promise<void> => {
 		// Keep a copy, so that a test whose state gets damaged can restart from it.
 		latest = structuredClone(state);
 		return Promise.resolve(postMessage({ type: "state", exponent, state }));
 	};
+
 	const result = await restartAfterDamage(exponent, { signal }, (isRestart) => {
 		const state =
 			latest !== null && [latest.current, latest.verified].every(isIntact) ? structuredClone(latest) : undefined;

@@ -58,6 +58,7 @@ export class Chirp {
 			const newRatios = ratios.map((ratio): Product => [ratio, ratio, this.#options.growth]);
 			yield* this.#arithmetic.multiplyEach(newValues);
 			yield* this.#arithmetic.multiplyEach(newRatios);
+
 			// Move the ratios just used to the end of the list, so that any unused ones come first in the next call.
 			this.#ratios = [...this.#ratios.slice(ratios.length), ...ratios];
 		}

@@ -73,6 +73,7 @@ function writeCandidates(parameters: DoubleParameters, { first, distance }: Cand
 function writeStart(parameters: DoubleParameters, p: number, maxLog2Start: number): number {
 	let steps = 0;
 	while (p >>> steps > maxLog2Start) steps++;
+
 	const log2Start = p >>> steps;
 	parameters.setInteger("exponent", p);
 	parameters.setInteger("steps", steps);

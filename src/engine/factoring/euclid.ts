@@ -53,14 +53,17 @@ export class Euclid {
 		const exponent = this.#exponent;
 		const save = this.#saveFor(`${name}-${BigInt.asUintN(64, state[0]).toString(16)}`);
 		state = ((await save.read())?.values as EuclidState | undefined) ?? state;
+
 		const isFinished = (): boolean => state[0] === 0n || state[1] === 0n;
 		if (isFinished()) return state;
+
 		const pause = reportingPause(exponent, "gcd", this.#context);
 		const saved = () => ({ position: [], values: state });
 		await save.runSteps(saved, async () => {
 			state = await runInThread(HALF_GCD_MODULE, euclidStep, [state, this.#stepBits], pause);
 			return !isFinished();
 		});
+
 		// Save a finished inverse, because stage 2 of P-1 needs it again whenever it resumes.
 		if (name === "inverse") await save.write(saved());
 		return state;

@@ -64,9 +64,11 @@ export class FactorKernel {
 		// A native kernel has no sieve, so it borrows the sieve of a WebAssembly kernel.
 		this.#wasm = instantiate(isNative(name) ? "factor-fma-256" : name);
 		const { memory } = this.#wasm;
+
 		// Growing the memory invalidates existing views, so it is grown before they are created.
 		const page = memory.grow(1) * PAGE_BYTES;
 		this.#list = new Float64Array(memory.buffer, this.#wasm.LIST.value);
+
 		const parameters = new Float64Array(memory.buffer, page);
 		const { tests, createTester } = KERNEL_TESTS[name];
 		this.tests = tests.map((test) => ({
@@ -74,6 +76,7 @@ export class FactorKernel {
 			tester: createTester(this.#testFunction(test.name), test.words, parameters),
 		}));
 		this.#wasm.makePrimes();
+
 		if (!this.tests.every((test) => this.#passesSelfTest(test))) {
 			throw new EngineError(`${name}: failed the self-test`);
 		}
@@ -83,10 +86,13 @@ export class FactorKernel {
 		if (!isNative(this.name)) return this.#wasm[test];
 		const library = openNativeLibrary(this.name);
 		if ("reason" in library) throw new EngineError(`${this.name}: ${library.reason}`);
+
 		// The machine code works in the WebAssembly kernel's memory, but needs absolute addresses.
 		const base = library.ffi.addressOf(this.#wasm.memory.buffer);
 		const entry = Reflect.get(library.entries, test);
-		return (parameters, list, count) => void entry(base, base + BigInt(parameters), base + BigInt(list), count);
+		return (parameters, list, count) => {
+			entry(base, base + BigInt(parameters), base + BigInt(list), count);
+		};
 	}
 
 	/**
@@ -109,8 +115,10 @@ export class FactorKernel {
 	): Finder {
 		const primes = test.squaringNs <= MAX_FAST_SQUARING_NS ? SIEVE_PRIMES.beforeFastTest : SIEVE_PRIMES.all;
 		this.#wasm.setExponent(exponent, modulus, Math.ceil((primes * length) / MAX_SEGMENT_LENGTH));
+
 		const { tester } = test;
 		tester.setExponent(exponent);
+
 		const factor = (k: bigint): bigint => candidateFor(k, exponent);
 		return (kClass, first) => {
 			const kAt = (j: number): bigint => BigInt(kClass) + BigInt(modulus) * BigInt(first + j);
@@ -118,10 +126,12 @@ export class FactorKernel {
 			const distance = factor(kAt(1)) - factor(kAt(0));
 			tester.setCandidates({ first: factor(kAt(0)), distance, last: factor(kAt(length - 1)) });
 			if (!tester.mayContainFactor(this.#list.byteOffset, count)) return undefined;
+
 			for (const j of this.#narrowDown(tester, count)) {
 				const k = kAt(j);
 				if (k > 0n && powerOfTwo(exponent, factor(k)) === 1n) return k;
 			}
+
 			return undefined;
 		};
 	}
@@ -197,6 +207,7 @@ export function loadFactorKernel({
 		if (choice.startsWith("wasm")) return !isNative(name);
 		return choice !== "native-256" || !name.endsWith("512");
 	};
+
 	const names = FACTOR_VARIANTS.filter(({ name, fusedMultiplyAdd }) => isAllowed(name) && (fused || !fusedMultiplyAdd));
 	const reasons: string[] = [];
 	for (const { name } of names) {
@@ -207,5 +218,6 @@ export function loadFactorKernel({
 			reasons.push(error.message);
 		}
 	}
+
 	throw new EngineError(reasons.join("; "));
 }

@@ -61,14 +61,17 @@ async function runTrialFactoring(
 		const worthwhileBits = bitsForK(factoring.trialLimit(exponent), exponent);
 		return search.from === undefined ? worthwhileBits : Math.floor(worthwhileBits);
 	};
+
 	const bits = Math.max(from, search.bits ?? defaultBits());
 	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
+
 	// The search never goes beyond the square root of 2^p - 1.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
+
 	/** The first progress report. The speed is measured from there, because a resumed search does not begin at fromK. */
 	let first: { readonly k: number; readonly at: number } | undefined;
 	const onTried = (k: number): void => {
@@ -84,6 +87,7 @@ async function runTrialFactoring(
 			secondsToGo: Math.max(0, toK - k) * secondsPerK,
 		});
 	};
+
 	const range = { exponent, fromK: Math.max(1, Math.floor(fromK)), toK: Math.ceil(toK) };
 	return { method: "TF", from, bits, factor: await factoring.trialFactor(range, signal, onTried) } as const;
 }
@@ -98,6 +102,7 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
 	const bounds = begun === undefined ? chosen : boundsForResuming(begun, chosen, slots);
 	if (bounds.b1 === 0) return { method: "P-1", ...bounds, factor: undefined, transformLength: 0 } as const;
+
 	return { method: "P-1", ...bounds, ...(await searchPMinusOne(exponent, bounds, context)) } as const;
 }
 
@@ -118,8 +123,10 @@ function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bo
 		const factoredBits = Math.max(search.factoredBits, bitsForK(1, exponent));
 		return bestBounds({ exponent, factoredBits, testsSaved: search.testsSaved, slots });
 	}
+
 	const { b1, b2 = 0 } = search;
 	if (b2 !== "auto") return { b1, b2 };
+
 	const balanced = Math.min(MAX_SUGGESTED_B2, BALANCED_B2_RATIO * b1);
 	const canRunStageTwo = b1 >= MIN_B1_WITH_B2 && chooseStageTwo(b1, balanced, slots) !== undefined;
 	return { b1, b2: canRunStageTwo ? balanced : 0 };

@@ -69,12 +69,14 @@ export function bestBounds(options: BoundsOptions): Bounds {
 	const { exponent, testsSaved = 1 } = options;
 	let best = { b1: 0, b2: 0, gain: 0 };
 	if (MAX_PROBABILITY * testsSaved * exponent < FIXED_SQUARINGS) return { b1: 0, b2: 0 };
+
 	const consider = (b1: number, b2: number): number => {
 		const gain =
 			factorProbability({ ...options, b1, b2 }) * testsSaved * exponent - costInSquarings(options.slots, { b1, b2 });
 		if (gain > best.gain) best = { b1, b2, gain };
 		return gain;
 	};
+
 	const gridStep = 2 ** (1 / BOUNDS_PER_OCTAVE);
 	for (let bound = MIN_B1; bound < exponent * MAX_B1_SHARE; bound *= gridStep) {
 		if (best.b1 > 0 && bound >= MAX_B1_OVERSHOOT * best.b1) break;
@@ -87,6 +89,7 @@ export function bestBounds(options: BoundsOptions): Bounds {
 			previousGain = gain;
 		}
 	}
+
 	return { b1: best.b1, b2: best.b2 };
 }
 

@@ -86,6 +86,7 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 		iterations: b1,
 		pause: reportingPause(exponent, "tuning", context),
 	});
+
 	const exponentBits = stageOneExponent(exponent, b1);
 	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
@@ -111,16 +112,20 @@ async function runStageTwo(
 	const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
+
 	// Stage 2 may skip the smallest primes, because each is covered by one of its multiples below B2.
 	const from = stageTwoStart(covered, b2);
 	const productSoFar = saved?.state.current.residue ?? toBytes(valueOf(h) - 1n);
 	if (from >= b2) return bytesToBigInt(productSoFar);
+
 	// The recurrence method goes through the range several times. `sweep` is its saved progress beyond `covered`.
 	const { sweep, maxSlots } = saved?.state ?? {};
 	const plan = chooseStageTwo(covered, b2, Math.min(squarers.slotsFor(exponent), maxSlots ?? Infinity), sweep);
 	if (plan === undefined) throw lackOfMemory(exponent);
+
 	const base = plan.method === "recurrence" ? toBytes(await addInverse(valueOf(h), euclid)) : h.residue;
 	context.onStageTwo?.();
+
 	const pause = reportingPause(exponent, "tuning", context);
 	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
 	const stage = new StageTwo({
@@ -135,9 +140,11 @@ async function runStageTwo(
 		costSoFar: saved?.state.current.iteration,
 		maxSlots,
 	});
+
 	// StageTwo computes new checksums for its inputs, which would hide earlier corruption. So verify the inputs against
 	// their original checksums now.
 	for (const input of [h, saved?.state.current ?? h]) assertIntact(input, "the start of the second stage of P-1");
+
 	const { last, save } = await runSequence(stage, { ...context, history: saved?.history });
 	if (exponent > MAX_QUICK_EXPONENT) await save();
 	return valueOf(last);

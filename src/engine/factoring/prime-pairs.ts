@@ -44,14 +44,17 @@ export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions)
 	for (let giant = step * Math.round(from / step); giant <= lastGiant; giant += step) {
 		const halfwayToNext = giant + step / 2;
 		listWantedUpTo(Math.min(to, halfwayToNext + 2 * maxBabyStep));
+
 		for (const number of free) {
 			if (number > halfwayToNext) break;
+
 			free.delete(number);
 			const centre = takePartner(number) ?? giant;
 			const stepsAhead = (centre - giant) / step;
 			pending[stepsAhead] ??= [];
 			pending[stepsAhead].push(indexOfBabyStep.get(Math.abs(centre - number))!);
 		}
+
 		// Numbers from `firstWaiting` on may have been paired around a later giant step, so they don't count as covered
 		// yet.
 		const firstWaiting = giant + step - maxBabyStep;

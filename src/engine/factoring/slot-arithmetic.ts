@@ -47,6 +47,7 @@ export class SlotArithmetic {
 	*sum(...sums: readonly Sum[]): Work {
 		this.#squarer.sumProducts(sums);
 		const productsPerSum = sums[0]!.products?.length ?? 0;
+
 		// The cost estimate assumes one of the two typical calls. A single sum has products a * b, which read two slots
 		// each. A batch of sums has products a * (b + c), the same number in each sum; the sums read nearly the same slots,
 		// so those reads are counted once.

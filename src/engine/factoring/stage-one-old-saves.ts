@@ -24,9 +24,11 @@ export function convertOldSave(save: Save, exponentBits: string, squarer: Square
 	// Saves in the current format need no conversion. An old save has a smaller total of squarings, because its start
 	// value already covered the exponent's first `firstBits` bits.
 	if (save.iterations !== exponentBits.length - firstBits) return save;
+
 	const bitsDone = current.iteration + firstBits;
 	squarer.load(current.residue);
 	squarer.multiply(squarer.digitsOf(3n ** BigInt(unfinishedWindow(exponentBits, window, bitsDone))));
+
 	const point = { iteration: bitsDone - 1, shift: 0, residue: squarer.readBytes() };
 	return { ...save, iterations: exponentBits.length - 1, state: { ...save.state, current: point, verified: point } };
 }

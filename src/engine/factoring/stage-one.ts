@@ -109,6 +109,7 @@ function productUpTo(bound: number): bigint {
 		while (power * prime <= bound) power *= prime;
 		factors.push(BigInt(power));
 	}
+
 	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating one product.
 	while (factors.length > 1) {
 		factors = Array.from(
@@ -116,5 +117,6 @@ function productUpTo(bound: number): bigint {
 			(_, i) => (factors[2 * i] ?? 1n) * (factors[2 * i + 1] ?? 1n),
 		);
 	}
+
 	return factors[0] ?? 1n;
 }

@@ -51,6 +51,7 @@ export class PairMethod implements StageTwoMethod {
 		yield* this.#storePowerOfH(SLOT.giant, m ** 2n);
 		yield* this.#storePowerOfH(SLOT.ratio, (m + step) ** 2n - m ** 2n);
 		yield* this.#storePowerOfH(SLOT.growth, 2n * step ** 2n);
+
 		for (const [index, d] of storedBabySteps(plan).entries()) {
 			yield* this.#storePowerOfH(babySlot(index), BigInt(d) ** 2n);
 		}
@@ -59,6 +60,7 @@ export class PairMethod implements StageTwoMethod {
 	*multiplyAll(): Work {
 		const state = this.#state;
 		const plan = state.get("plan");
+
 		const b1 = state.get("b1");
 		const from = state.get("position").coveredUpTo;
 		const range = { step: plan.step, babySteps: storedBabySteps(plan), from, to: state.get("b2") };

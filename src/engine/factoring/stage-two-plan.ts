@@ -96,8 +96,10 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 		// The estimated fraction of primes that find no partner. The formula is exact for one or two possible partners.
 		const unpairedShare = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / minBabySteps);
 		const setupCost = COST.power * (babySteps + GIANT_SETUP_POWERS);
+
 		// Each giant step updates its power of h, and the ratio to the next one.
 		const giantStepsCost = 2 * COST.product * giantSteps;
+
 		// An unpaired prime needs a whole term, and a paired one half a term.
 		const termsCost = (COST.pair * primes * (1 + unpairedShare)) / 2;
 		const squarings = setupCost + giantStepsCost + termsCost;
@@ -123,6 +125,7 @@ function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
 	const babySteps = babyStepCount(step) - babyStepsDone;
 	return WIDTH_SHARES.flatMap((share) => {
 		if (maxWidth * share < 1) return [];
+
 		const sweeps = Math.ceil(babySteps / Math.floor(maxWidth * share));
 		const width = Math.ceil(babySteps / sweeps);
 		const length = 2 * width + 1;
@@ -136,12 +139,15 @@ function sweepCost({ step, giantSteps }: Task, width: number): number {
 	// Each of the first 2 n + 1 values takes n products, and the coefficients take n^2 / 2 in total. About 8 n more
 	// operations step through Lucas sequences and adjust signs.
 	const productsForTables = 2.5 * width * width + 8 * width;
+
 	// Each sweep steps through the Lucas sequence as far as its largest baby step, which is step / 4 on average.
 	const productsForBabySteps = step / 4;
+
 	// A Montgomery ladder takes two products per bit.
 	const productsForFirstGiantStep = 2 * Math.log2(giantSteps);
 	// Each setup operation has the form a b - c: three slots read and one product.
 	const setupCost = sumCost(3, 1) * (productsForTables + productsForBabySteps + productsForFirstGiantStep);
+
 	// A block reads the 3 n table slots once. Each value takes n products, plus one product and two reads per earlier
 	// value in its block, of which there are block / 2 on average.
 	const block = blockLength(width);
@@ -176,11 +182,14 @@ function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 	const costPerGiantStep = 2 * COST.product + COST.carry + COST.term;
 	return LENGTHS.flatMap((length) => {
 		if (length > maxCoefficients(maxSlots) || degree >= PRODUCTS_PER_COEFFICIENT * length) return [];
+
 		// Use fewer slots until the window of chirp values fits into a polynomial product of this length.
 		let slots = maxSlots - Math.max(0, maxWindow - length);
 		while (polynomialSlots(babySteps, slots).window > length) slots--;
+
 		const { chains, window } = polynomialSlots(babySteps, slots);
 		if (window <= degree) return [];
+
 		// Setup builds the polynomial, computes the first `degree` chirp values (two products each), starts each chain of
 		// the chirp (two exponentiations each), and allocates the slots.
 		const setupCost = buildCost(babySteps) + 2 * degree * COST.product + 2 * chains * COST.power + slots * COST.slot;
@@ -206,6 +215,7 @@ const buildCostCache = new Map<number, number>();
 function buildCost(babySteps: number): number {
 	const known = buildCostCache.get(babySteps);
 	if (known !== undefined) return known;
+
 	const costOfProduct = (degree: number): number => convolutionCost(polynomialLength(2 * degree + 1));
 	// Each baby step takes about four products: one for its power of h, and three to scale a coefficient. The last
 	// product of polynomials makes the result symmetric (product-tree.ts).
@@ -214,6 +224,7 @@ function buildCost(babySteps: number): number {
 	for (let degree = 1; degree < babySteps; degree *= 2) {
 		cost += (babySteps / degree / 2) * costOfProduct(degree) + babySteps * COST.carry;
 	}
+
 	buildCostCache.set(babySteps, cost);
 	return cost;
 }

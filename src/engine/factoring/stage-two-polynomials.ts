@@ -55,6 +55,7 @@ export class PolynomialMethod implements StageTwoMethod {
 		this.#squarer = squarer;
 		this.#arithmetic = new SlotArithmetic(squarer);
 		this.#state = state;
+
 		const counts = polynomialSlots(babyStepsOf(plan.step).length, plan.slots);
 		const free = slotRange(FIXED_SLOTS.polynomials, plan.slots - FIXED_SLOTS.polynomials);
 		this.#chirp = new Chirp(this.#arithmetic, {
@@ -74,6 +75,7 @@ export class PolynomialMethod implements StageTwoMethod {
 		const scratch = this.#window.slice(0, n);
 		yield* buildPolynomial(this.#arithmetic, babySteps, this.#coefficients, scratch);
 		yield* this.#scaleCoefficients(scratch);
+
 		const firstGiant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
 		yield* this.#chirp.start(this.#window.slice(0, 2 * n), firstGiant - n);
 	}
@@ -81,6 +83,7 @@ export class PolynomialMethod implements StageTwoMethod {
 	*multiplyAll(): Work {
 		const { step } = this.#state.get("plan");
 		const lastGiant = nearestGiantIndex(this.#state.get("b2"), step);
+
 		let giant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
 		while (giant <= lastGiant) {
 			const values = yield* this.#evaluateNext(lastGiant + 1 - giant);
@@ -103,6 +106,7 @@ export class PolynomialMethod implements StageTwoMethod {
 		const degree = polynomial.length - 1;
 		const window = this.#window.slice(0, degree + maxCount);
 		yield* this.#chirp.extend(window, degree);
+
 		// The end of this window is kept as the start of the next. The results overwrite the window's other slots.
 		const overlap = window.slice(-degree);
 		const values = window.slice(0, -degree);
@@ -117,9 +121,11 @@ export class PolynomialMethod implements StageTwoMethod {
 		const { step } = this.#state.get("plan");
 		const cSquared = SPARE_SLOT;
 		arithmetic.raise(cSquared, INPUT_SLOTS.base, BigInt(step));
+
 		// scales[t] := (-c)^(2 t + 1)
 		arithmetic.raiseAndNegate(scales[0]!, INPUT_SLOTS.base, BigInt(step / 2));
 		for (let t = 1; t < scales.length; t++) yield* arithmetic.multiply(scales[t]!, scales[t - 1]!, cSquared);
+
 		// scales[t] := (-c)^(n^2 - t^2), as the odd numbers from 2 t + 1 to 2 n - 1 have that sum.
 		for (let t = scales.length - 2; t >= 0; t--) yield* arithmetic.multiply(scales[t]!, scales[t]!, scales[t + 1]!);
 		const products = scales.map((scale, t): Product => [this.#coefficients[t]!, this.#coefficients[t]!, scale]);

@@ -78,6 +78,7 @@ export class RecurrenceMethod implements StageTwoMethod {
 			start = Math.min(resumed.end, resumed.start + maxBabiesPerSweep);
 			yield* this.#runSweep({ ...resumed, end: start }, coveredUpTo);
 		}
+
 		while (start < babyCount) {
 			const sweepsLeft = Math.ceil((babyCount - start) / maxBabiesPerSweep);
 			const end = start + Math.ceil((babyCount - start) / sweepsLeft);
@@ -199,6 +200,7 @@ function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]):
 	const e = (j: number): Slot => slots[j - 1]!;
 	let neighbours = SCRATCH;
 	yield* lucasLadder(arithmetic, 1, SLOT.vStep, neighbours);
+
 	for (let t = 1; t <= slots.length; t++) {
 		const [v] = neighbours;
 		// e[j] := e[j] + v e[j - 1] + e[j - 2]. The polynomial so far is symmetric and has the degree 2 t - 1, so its e[t]
@@ -207,6 +209,7 @@ function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]):
 		for (let j = t; j > 2; j--) {
 			yield* arithmetic.sum({ to: e(j), plus: [old(j), old(j - 2)], products: [[v, old(j - 1), NO_SLOT]] });
 		}
+
 		// j = 2 and j = 1 are updated separately, because they need e[0] = -1.
 		if (t === 1) {
 			yield* arithmetic.sum({ to: e(1), minus: [SLOT.one, v] });

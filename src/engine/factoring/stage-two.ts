@@ -77,6 +77,7 @@ export class StageTwo extends Sequence {
 		const first = withChecksum({ iteration: costSoFar, shift: 0, residue: start });
 		const resume = { current: first, verified: first };
 		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, first);
+
 		// Only the same method with the same step can continue a sweep.
 		const canContinueSweep = plan.method === "recurrence" && sweep?.step === plan.step;
 		const position = { coveredUpTo: from, sweep: canContinueSweep ? sweep : undefined };
@@ -112,6 +113,7 @@ export class StageTwo extends Sequence {
 			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(costSoFar)));
 			this.count((done === true ? this.iterations : estimate) - this.iteration);
 		} while (this.iteration < Math.min(startIteration + count, this.iterations) && now() < deadline);
+
 		this.#state.set("costSoFar", costSoFar);
 		return this.iteration - startIteration;
 	}
@@ -124,6 +126,7 @@ export class StageTwo extends Sequence {
 		// With the FFT, a product of zero means an error, because NaN values are read back as zero. With BigInt
 		// (`transformLength` 0) it is valid, and means that all factors were found at once.
 		if (isZero(point.residue) && this.squarer.transformLength !== 0) return Promise.resolve(false);
+
 		// Reload the product, so that the work continues from exactly the bytes that were checked.
 		this.load(point);
 		this.verified = point;
@@ -169,6 +172,7 @@ export class StageTwo extends Sequence {
 		const { squarer } = this;
 		const method = new METHODS[this.#state.get("plan").method](squarer, this.#state);
 		this.#state.set("isPreparing", true);
+
 		// load() sets the squarer's current value, and keep() copies that to a numbered memory cell.
 		squarer.load(1n);
 		squarer.keep(INPUT_SLOTS.one);

@@ -64,6 +64,7 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 		}
 		onTried(Math.min(toK, (first + length) * modulus));
 	}
+
 	return undefined;
 }
 
@@ -85,6 +86,7 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 		const spansFactorOfTwo = length > first;
 		return kernel.testFor(bitsForK((first + length) * modulus, exponent) + BITS_MARGIN, spansFactorOfTwo);
 	};
+
 	let first = Math.floor(fromK / modulus);
 	while (first * modulus < toK) {
 		let length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
@@ -95,6 +97,7 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 		if (test === undefined) {
 			throw new EngineError(`cannot search for factors of M${exponent} above ${MAX_FACTOR_BITS} bits`);
 		}
+
 		yield { first, length, test };
 		first += length;
 	}
@@ -111,6 +114,7 @@ export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: numb
 	const classes = possibleClasses(exponent, modulus);
 	const test = kernel.testFor(bits);
 	if (test === undefined) return Number.POSITIVE_INFINITY;
+
 	const find = kernel.createFinder({ exponent, modulus, length: MAX_SEGMENT_LENGTH }, test);
 	const last = Math.floor(kForBits(bits, exponent) / modulus);
 	// Start at MAX_SEGMENT_LENGTH or later, so that the largest candidate is less than twice the smallest. The fastest
@@ -184,6 +188,7 @@ export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds:
 		if (savedSeconds * 1e9 <= slownessPerK * nsPerK(kernel, exponent, next)) break;
 		bits = next;
 	}
+
 	// The expected saving must also exceed the fixed cost of starting a search.
 	const factorProbability = 1 - minBits / bits;
 	const saved = testSeconds * factorProbability;

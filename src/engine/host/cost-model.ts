@@ -69,6 +69,7 @@ export class CostModel {
 			this.#learn(exponent, this.#measure(exponent));
 			return this.msPerIteration(exponent);
 		}
+
 		const maxRate = exponent <= MAX_BRIEF_EXPONENT ? MAX_BRIEF_SLOWNESS * this.#defaultRate : Number.POSITIVE_INFINITY;
 		return Math.min(this.#rates.get(nearest) ?? this.#defaultRate, maxRate) * squaringCost(exponent);
 	}

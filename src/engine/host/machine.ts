@@ -24,6 +24,7 @@ export function now(): number {
 	const time = process.uptime() * 1_000;
 	const gap = time - lastCallMs;
 	if (gap > Math.max(MIN_SUSPENSION_MS, UNUSUAL_FACTOR * longestGapMs)) suspendedMs += gap;
+
 	// Record this gap between calls even if it was treated as a suspension. Otherwise, if each step of the work takes
 	// several seconds, every step would be mistaken for a suspension.
 	longestGapMs = Math.max(gap, GAP_DECAY * longestGapMs);

@@ -22,6 +22,7 @@ export async function runInThread<Args extends unknown[], Result>(
 	pause: Pause,
 ): Promise<Result> {
 	if (!hasRoomForThread()) return calculate(...args);
+
 	const thread = new Worker(MAIN, { workerData: { module, name: calculate.name, args } });
 	const answer = once(thread, "message");
 	try {

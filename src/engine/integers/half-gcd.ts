@@ -88,9 +88,11 @@ export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number, symbo
 	for (;;) {
 		const half = droppedBits > 0 ? reduceByUpperBits(a, b, droppedBits, true, symbol) : halfGcd(a, b, symbol);
 		({ a, b } = half ?? { a, b });
+
 		// The half-gcd can reduce the numbers no further, so follow it with one ordinary step of Euclid's algorithm.
 		const step = a === 0n || b === 0n ? undefined : reduceByOneStep(a, b, 0n, symbol);
 		({ a, b } = step ?? { a, b });
+
 		for (const [m00, m01, m10, m11] of [half?.matrix ?? IDENTITY, step?.matrix ?? IDENTITY]) {
 			[u, v] = [m11 * u + m01 * v, m00 * v + m10 * u];
 		}
@@ -122,6 +124,7 @@ function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced 
 	const s = Math.floor(n / 2) + 1;
 	if (bitLength(a < b ? a : b) <= s) return { matrix: IDENTITY, a, b };
 	if (n <= DOUBLE_BITS) return halfGcdInDoubles(Number(a), Number(b), 2 ** s, symbol);
+
 	const min = 1n << BigInt(s);
 	const maxUpperBits = n <= SHORT_BITS ? DOUBLE_BITS : Math.ceil(n / 2);
 	let matrix = IDENTITY;
@@ -132,6 +135,7 @@ function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced 
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
 		const next = reduceByUpperBits(a, b, droppedBits, n > SHORT_BITS, symbol) ?? reduceByOneStep(a, b, min, symbol);
 		if (next === undefined) return { matrix, a, b };
+
 		({ a, b } = next);
 		matrix = matrix === IDENTITY ? next.matrix : multiplyMatrices(matrix, next.matrix);
 	}
@@ -154,6 +158,7 @@ function reduceByUpperBits(
 	if (matrix === IDENTITY) return undefined;
 	if (!areLong) return applySteps(matrix, a, b);
 	if (droppedBits > PIECE_BITS) return applyInPieces(upper, a, b, droppedBits);
+
 	// The recursive call has already applied the matrix to the upper bits, so apply it only to the lower bits and add the
 	// two parts.
 	const lower = applySteps(matrix, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
@@ -197,6 +202,7 @@ function halfGcdInDoubles(a: number, b: number, min: number, symbol: JacobiSign 
 		if (a >= b) {
 			const quotient = Math.floor((a - min) / b);
 			if (quotient === 0) break;
+
 			a -= quotient * b;
 			m01 += quotient * m00;
 			m11 += quotient * m10;
@@ -204,12 +210,14 @@ function halfGcdInDoubles(a: number, b: number, min: number, symbol: JacobiSign 
 		} else {
 			const quotient = Math.floor((b - min) / a);
 			if (quotient === 0) break;
+
 			b -= quotient * a;
 			m00 += quotient * m01;
 			m10 += quotient * m11;
 			symbol?.subtract(B, quotient & 7);
 		}
 	}
+
 	const matrix = m01 === 0 && m10 === 0 ? IDENTITY : ([BigInt(m00), BigInt(m01), BigInt(m10), BigInt(m11)] as const);
 	return { matrix, a: BigInt(a), b: BigInt(b) };
 }

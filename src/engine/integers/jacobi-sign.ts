@@ -30,6 +30,7 @@ export class JacobiSign {
 		const after = (before - multipleModulo8 * other) & 7;
 		this.#modulo8[position] = after;
 		if (position !== this.#denominator) return;
+
 		if (other % 2 === 1) {
 			// The numbers swap roles by quadratic reciprocity, after which the subtraction leaves the symbol unchanged.
 			this.sign *= reciprocity(before, other);

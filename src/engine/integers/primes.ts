@@ -3,7 +3,9 @@
 /** Tests by trial division whether n is prime. */
 export function isPrime(n: number): boolean {
 	if (n < 2 || !Number.isSafeInteger(n)) return false;
-	for (let d = 2; d * d <= n; d += d === 2 ? 1 : 2) if (n % d === 0) return false;
+	for (let d = 2; d * d <= n; d += d === 2 ? 1 : 2) {
+		if (n % d === 0) return false;
+	}
 	return true;
 }
 
@@ -16,6 +18,7 @@ const SEGMENT_LENGTH = 2 ** 18;
  */
 export function* primesUpTo(bound: number): Generator<number, void> {
 	if (bound < 2) return;
+
 	const divisors = [...primesUpTo(Math.floor(Math.sqrt(bound)))];
 	const isComposite = new Uint8Array(Math.min(SEGMENT_LENGTH, bound));
 	for (let start = 2; start <= bound; start += SEGMENT_LENGTH) {
@@ -26,7 +29,9 @@ export function* primesUpTo(bound: number): Generator<number, void> {
 			const first = Math.max(divisor, Math.ceil(start / divisor)) * divisor;
 			for (let multiple = first; multiple < end; multiple += divisor) isComposite[multiple - start] = 1;
 		}
-		for (let number = start; number < end; number++) if (isComposite[number - start] === 0) yield number;
+		for (let number = start; number < end; number++) {
+			if (isComposite[number - start] === 0) yield number;
+		}
 	}
 }
 

@@ -74,6 +74,7 @@ export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): 
 	// The upper bits move to the bottom, and the others follow.
 	copyBits(bytes, exponent - bits, rotated, 0);
 	copyBits(bytes, 0, rotated, bits);
+
 	const used = exponent % 8;
 	if (used > 0) rotated[rotated.length - 1]! &= (1 << used) - 1;
 	return rotated;

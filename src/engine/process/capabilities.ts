@@ -27,16 +27,19 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
+
 	// Measurements of a kernel that the user chose are not stored, because they say nothing about the other kernels.
 	const isNamed = choice !== "auto";
 	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: kernels.first });
 	await plans.read();
+
 	const memory = { memoryBytes, maxMemoryBytes, slotShare };
 	const squarers = new SquarerSource({ threads, kernels, isNamed, ...memory, plans, onRefused: onLog });
 	const costs = new CostModel({ measure: (exponent) => squarers.msPerIteration(exponent) });
 	const loadKernel = () => loadFactorKernel({ choice: allowsNative ? choice : "wasm-fma-256", fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
 	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels) : undefined;
+
 	const report: KernelReport = {
 		kernels: kernels.first === undefined ? ["bigint"] : kernels.usable,
 		refused: kernels.refused,

@@ -20,6 +20,7 @@ function answers(order: WorkOrder, result: WorkResult): boolean {
 	if ("factor" in result) return result.factor === null || isFactor(result.factor, exponent);
 	if (order.type !== "test" || !("kind" in result)) return true;
 	if (result.knownFactors?.join() !== order.knownFactors?.join()) return false;
+
 	// Use the result's kind of test, not the order's: if a second run refutes a prime, that run's result is reported.
 	return result.iterations === (order.iterations ?? fullTestIterations(exponent, result.kind));
 }

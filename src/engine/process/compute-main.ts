@@ -66,6 +66,7 @@ async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	const capabilities = await findCapabilities(settings, (line, kind) => send({ type: "log", line, kind }));
 	if (!IS_WATCHED_BY_PARENT) watchStarvation(settings, (isStarved) => send({ type: "starvation", isStarved }));
 	trySetPriority(settings.nice);
+
 	const slowdown = startThrottling(settings, () => running !== undefined);
 	send({ type: "ready", ...capabilities.report });
 	return createOrderRunner(settings, capabilities, tasks, send, slowdown);

@@ -56,6 +56,7 @@ export class ComputeProcess {
 		this.#nice = settings.nice;
 		const { promise, resolve } = Promise.withResolvers<ProcessEnd>();
 		this.#ended = promise.then((end) => listener.onEnd(end));
+
 		try {
 			this.#child = start(flagsFor(settings.crashCount), settings.nice);
 		} catch (error) {
@@ -63,7 +64,9 @@ export class ComputeProcess {
 			resolve({ cause: "not-started", reason: error.message });
 			return;
 		}
+
 		const child = this.#child;
+
 		// When the parent exits, kill a child that has nothing to save. It would exit by itself, but slowly at a low
 		// priority.
 		const cancelKill = atExit(() => {
@@ -71,16 +74,19 @@ export class ComputeProcess {
 			if (!hasWorkToSave) this.kill();
 		});
 		void promise.then(cancelKill);
+
 		if (IS_WATCHED_BY_PARENT && child.pid !== undefined) {
 			const onChange = (isStarved: boolean): void => listener.onReport({ type: "starvation", isStarved });
 			const timer = watchStarvation(settings, onChange, child.pid);
 			void promise.then(() => clearInterval(timer));
 		}
+
 		if (child.pid !== undefined) {
 			this.#hangs = new HangDetector(child.pid, HANG_LIMITS, () => listener.onHang());
 			this.#hangs.start();
 			void promise.then(() => this.#hangs?.stop());
 		}
+
 		let hasStarted = false;
 		/** The child's output before it reports "started". If start-up fails, the first error here gives the reason. */
 		const earlyLines: string[] = [];
@@ -93,8 +99,10 @@ export class ComputeProcess {
 			earlyLines.splice(0).forEach(log);
 			listener.onReport(report);
 		});
+
 		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
 		if (child.stderr) createInterface({ input: child.stderr }).on("line", log);
+
 		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
 		child.on("error", (error) => {
 			if (child.pid === undefined) resolve({ cause: "not-started", reason: error.message });

@@ -36,6 +36,7 @@ const MIN_UTILIZATION = 0.85;
 export function chooseGroup(tests: readonly TestTask[], lanes: number, moreAreComing: boolean): readonly TestTask[] {
 	const [first] = tests;
 	if (first === undefined) return [];
+
 	/** 0 if the test has the same transform length as the first one, 1 if its length is half or double. */
 	const distance = ({ transformLength }: TestTask): number =>
 		Math.abs(Math.log2(transformLength / first.transformLength));
@@ -47,5 +48,6 @@ export function chooseGroup(tests: readonly TestTask[], lanes: number, moreAreCo
 	// All lanes use the longest transform. Unused lanes and longer transforms than necessary waste work.
 	const utilization = lengths.reduce((sum, length) => sum + length, 0) / (lanes * Math.max(...lengths));
 	if (moreAreComing && utilization < 1) return [];
+
 	return utilization >= MIN_UTILIZATION ? group : [first];
 }

@@ -84,6 +84,7 @@ const STRIDE = 61;
 async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {
 	trySetPriority(nice);
 	suspendWithParent();
+
 	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
 	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
 	const started = performance.now();

@@ -84,6 +84,7 @@ export function createOrderRunner(
 	): Promise<boolean> {
 		const { id, abort } = task;
 		task.state = "running";
+
 		try {
 			abort.signal.throwIfAborted();
 			const result = await retryAfterOutage(dataDir, abort.signal, () =>
@@ -94,9 +95,13 @@ export function createOrderRunner(
 		} catch (error) {
 			if (error instanceof EngineError) {
 				finish(task, { type: "failed", id, reason: error.message, code: codeOfFailure(error) });
-			} else if (abort.signal.aborted && error === abort.signal.reason) finish(task, { type: "aborted", id });
-			else throw error;
+			} else if (abort.signal.aborted && error === abort.signal.reason) {
+				finish(task, { type: "aborted", id });
+			} else {
+				throw error;
+			}
 		}
+
 		return true;
 	}
 
@@ -134,7 +139,9 @@ export function createOrderRunner(
 			},
 			onStageTwo: () => send({ type: "stage-two", id }),
 			onOverall: (progress) => sendWithUsage({ type: "overall", id, progress }),
-			onSquarings: (count) => void (unreportedSquarings += count),
+			onSquarings: (count) => {
+				unreportedSquarings += count;
+			},
 			onWarning: (line, kind) => send({ type: "log", line, kind }),
 		};
 	}

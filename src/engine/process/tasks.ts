@@ -39,8 +39,10 @@ export class Tasks {
 	abort(id: number): "dropped" | "aborting" | undefined {
 		const task = this.#tasks.get(id);
 		if (task === undefined) return undefined;
+
 		task.abort.abort();
 		if (task.state === "running") return "aborting";
+
 		this.#tasks.delete(id);
 		return "dropped";
 	}

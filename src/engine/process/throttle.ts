@@ -14,6 +14,7 @@ const OLD_WEIGHT = 0.9;
  */
 export function startThrottling({ throttle, threads }: ComputeSettings, isWorking: () => boolean): () => number {
 	if (throttle === 100) return () => 1;
+
 	const pauseFor = (workedMs: number): number => Math.min(workedMs * (100 / throttle - 1), MAX_PAUSE_MS);
 	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
 	const recent = { runningMs: INTERVAL_MS, pausedMs: pauseFor(INTERVAL_MS) };

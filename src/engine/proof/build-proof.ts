@@ -47,11 +47,13 @@ export async function buildProof(path: string, source: ProofSource, context: Sta
 	const length = Math.ceil(squarer.exponent / 8);
 	const save = new StageSave(savePathOf(path), plainBytes(squarer.exponent), context);
 	ensureFolder(dirname(path));
+
 	await using file = await open(path, constants.O_RDWR | constants.O_CREAT);
 	if (!header.equals(await readAt(file, 0, header.length))) {
 		await file.truncate(0);
 		await writeAt(file, 0, header);
 	}
+
 	const { size } = await file.stat();
 	const readOrCompute = async (index: number, compute: () => Promise<Uint8Array>): Promise<Uint8Array> => {
 		const offset = header.length + index * length;
@@ -60,12 +62,14 @@ export async function buildProof(path: string, source: ProofSource, context: Sta
 		await writeAt(file, offset, bytes);
 		return bytes;
 	};
+
 	const challenge = new Challenge(await readOrCompute(0, () => residue(2 ** power)));
 	const challenges: bigint[] = [];
 	for (let level = 0; level < power; level++) {
 		const middle = await readOrCompute(level + 1, () => computeMiddle(source, challenges, save, context.signal));
 		challenges.push(challenge.next(middle));
 	}
+
 	await sync(file);
 	await save.remove();
 }
@@ -107,6 +111,7 @@ async function computeMiddle(
 			depths.push(0);
 			onProgress?.((2 ** level + used + 1) / 2 ** power);
 		}
+
 		return depths[0] !== level;
 	});
 	return values[0]!;

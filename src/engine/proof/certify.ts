@@ -57,6 +57,7 @@ async function readStart(path: string, exponent: number): Promise<Unshifted> {
 				`${path}: it has ${size} bytes, but a start value for M${exponent} has ${length}, or ${MD5_DIGITS + length} with its MD5 prefix`,
 			);
 		}
+
 		const bytes = await file.readFile();
 		const residue = bytes.subarray(size - length);
 		const start = withChecksum({ iteration: 0, shift: 0, residue });
@@ -64,9 +65,11 @@ async function readStart(path: string, exponent: number): Promise<Unshifted> {
 		if (md5 !== "" && md5 !== hash("md5", residue)) {
 			throw new EngineError(`${path}: it does not match the MD5 prefix: download it again`);
 		}
+
 		if (isZero(residue) || !isResidue(residue, exponent)) {
 			throw new EngineError(`${path}: it does not contain a residue of M${exponent}`);
 		}
+
 		return start;
 	} catch (error) {
 		throw isSystemError(error) ? new EngineError(explainArgumentError(error, path)) : error;

@@ -37,6 +37,7 @@ export function squareChecked(
 		const onProgress = (progress: TestProgress): void => context.onProgress({ ...progress, kind });
 		const sequence = new ProbablePrime({ ...options, squarer });
 		const run = await runSequence(sequence, { ...context, onProgress, store, history: saved?.history });
+
 		await store?.remove();
 		return run;
 	});

@@ -39,6 +39,7 @@ export async function fermatVerdict(
 		await loadPower(squarer, value, exponent, pause);
 		return squarer.readBytes();
 	};
+
 	// Check final * base^c = base^f, where f is the product of the known factors. Both sides are divided by the smaller
 	// power of the base, so that no exponent is negative.
 	const c = BigInt(number.c);
@@ -46,10 +47,12 @@ export async function fermatVerdict(
 	const right = await powerOf(BigInt(base), number.factors - smaller);
 	await loadPower(squarer, BigInt(base), c - smaller, pause);
 	multiplyBy(squarer, final);
+
 	const left = squarer.readBytes();
 	const prime = areCongruent(left, right, number, squarer);
 	const claim = { prime, ...reportedResidue(number, base, final) };
 	if (prime || isOwn) return { ...claim, refusal: null };
+
 	const roots = rootsExponent(number);
 	const hidesPrime = areCongruent(await powerOf(left, roots), await powerOf(right, roots), number, squarer);
 	return { ...claim, refusal: hidesPrime ? "its residue is that of a prime, hidden by a root of unity" : null };
@@ -79,6 +82,7 @@ function reportedResidue(
 	const residueType = factors === 1n ? RESIDUE_TYPE.fermat : RESIDUE_TYPE.cofactor;
 	if (c === 1) return { res64: res64(final), residueType };
 	if (c !== -1) return { res64: res64(final), residueType: RESIDUE_TYPE.final };
+
 	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it. The lowest 64 bits of the
 	// quotient depend only on that sum modulo base^2 * 2^64.
 	const divisor = BigInt(base) ** 2n;
@@ -121,6 +125,7 @@ const MAX_PRIME_POWER = 2n ** 64n;
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;
+
 	/**
 	 * Whether d divides N / f - 1, where f is the product of the known factors. That holds exactly if N = f modulo d f.
 	 */
@@ -134,6 +139,7 @@ function rootsExponent(number: ProvedNumber): bigint {
 		if (nMinusF % prime !== 0) continue;
 		for (let power = factor; power < MAX_PRIME_POWER && dividesOneLess(power); power *= factor) product *= factor;
 	}
+
 	return product;
 }
 

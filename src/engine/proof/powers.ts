@@ -11,10 +11,12 @@ const STEP_BITS = 2e8;
 /** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */
 export async function loadPower(squarer: Squarer, base: Residue, exponent: bigint, pause: Pause): Promise<void> {
 	const step = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
+
 	// Use restore() rather than load(), because it reduces a base that is larger than the modulus, as can happen for tiny
 	// numbers.
 	squarer.restore(squarer.digitsOf(exponent === 0n ? 1n : base));
 	squarer.keep(0);
+
 	const bits = exponent.toString(2).slice(1);
 	for (let i = 0; i < bits.length; i++) {
 		squarer.square(1);

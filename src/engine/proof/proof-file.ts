@@ -35,10 +35,13 @@ const HEADER = /^PRP PROOF\nVERSION=(\d+)\nHASHSIZE=(\d+)\nPOWER=(\d+)(?:x(\d+))
 function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readonly bytes: number } {
 	const text = beginning.toString("latin1");
 	if (!text.startsWith("PRP PROOF\n")) throw new InvalidProofError("it is not a PRP proof");
+
 	const match = HEADER.exec(text);
 	if (match === null) throw new InvalidProofError("its header is incomplete or unknown");
+
 	const [whole, version, hashSize, power, multiplicity = 1, base = 3, number = ""] = match;
 	if (Number(version) !== PROOF_VERSION) throw new InvalidProofError(`it is not of version ${PROOF_VERSION}`);
+
 	const header: ProofHeader = {
 		hashSize: parseInRange(hashSize, "HASHSIZE", 32, 64),
 		power: parseInRange(power, "POWER", 1, MAX_POWER),
@@ -50,6 +53,7 @@ function decodeHeader(beginning: Buffer): { readonly header: ProofHeader; readon
 	if (header.number.n < header.multiplicity * 2 ** header.power) {
 		throw new InvalidProofError("its power is too large for its exponent");
 	}
+
 	return { header, bytes: whole.length };
 }
 
@@ -69,13 +73,16 @@ export async function openProof(path: string) {
 	const explain = (error: unknown): unknown =>
 		isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
 	const file = await open(path, "r").catch((error: unknown) => Promise.reject(explain(error)));
+
 	try {
 		const stats = await file.stat();
 		if (!stats.isFile()) throw new InvalidProofError("it is not a file");
+
 		const read = async (length: number, position: number): Promise<Buffer> => {
 			const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, position);
 			return buffer.subarray(0, bytesRead);
 		};
+
 		const { header, bytes: start } = decodeHeader(await read(MAX_HEADER_BYTES, 0));
 		const { power, multiplicity, number } = header;
 		const bytes = number.residueBytes;
@@ -83,6 +90,7 @@ export async function openProof(path: string) {
 		if (stats.size !== expected) {
 			throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
 		}
+
 		/** Returns a residue of one of the proofs in the file: its final residue at index 0, then the middle residues. */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);

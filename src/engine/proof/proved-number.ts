@@ -29,25 +29,31 @@ export class ProvedNumber {
 		const formula = text.replace(/^\(?M(\d+)/, "2^$1-1").replace(/^\(?F(\d+)/, (_, m) => `2^${2 ** Number(m)}+1`);
 		const match = text.length > MAX_NUMBER_NAME_LENGTH ? null : FORMULA.exec(formula);
 		if (match === null) throw new InvalidProofError(`its number ${excerpt} has an unknown form`);
+
 		const [, k = 1, n, c, factors = ""] = match;
 		this.text = text;
 		this.k = Number(k);
 		this.n = Number(n);
 		this.c = Number(c);
+
 		const knownFactors = factors.split("/").slice(1);
 		this.factors = knownFactors.reduce((product, factor) => product * BigInt(factor), 1n);
+
 		if (this.n < 2 || this.n > MAX_TRANSFORM_EXPONENT) {
 			throw new InvalidProofError(`its exponent ${this.n} is not between 2 and ${MAX_TRANSFORM_EXPONENT}`);
 		}
+
 		const largest = Math.max(this.k, Math.abs(this.c));
 		if (this.k === 0 || this.c === 0 || largest > MAX_COEFFICIENT || this.n <= Math.log2(Math.abs(this.c))) {
 			throw new InvalidProofError(`its number ${excerpt} has coefficients out of bounds`);
 		}
+
 		if (!this.isMersenne && this.n > MAX_BIGINT_BITS) {
 			throw new InvalidProofError(
 				`numbers other than 2^p - 1 are checked up to ${MAX_BIGINT_BITS} bits, and ${excerpt} has more`,
 			);
 		}
+
 		if (this.factors < 1n || this.modulo(this.factors) !== 0n || this.factors.toString(2).length >= this.n) {
 			throw new InvalidProofError("its known factors do not divide its number, or are too large");
 		}

@@ -100,6 +100,7 @@ export class Prover {
 		if (saved !== undefined && saved.state.audit === undefined) return saved;
 		const lastIteration = lastStoredIteration(this.#folder);
 		if (lastIteration === 0) return saved;
+
 		const audit = new ResidueAudit(this.#exponent, this.#openStore(lastIteration), lastIteration, this.#context);
 		try {
 			await removeBegunProof(this.#unverifiedPath);
@@ -141,6 +142,7 @@ export class Prover {
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
 		let retryMs = FIRST_RETRY_MS;
+
 		// Retry loop. If the disk is full, first lower the proof power to free space, and then wait for space if the caller
 		// allows it. Otherwise retry with exponential backoff.
 		for (;;) {
@@ -149,6 +151,7 @@ export class Prover {
 				return await retryAfterOutage(this.#context.dataDir, signal, () => this.#proveOnce(claim, isLastTry));
 			} catch (error) {
 				if (error instanceof FailedProofError) return { failure: error.message };
+
 				// A node stops when its disk is full, so a stop and a disk error often coincide. The next start tries again.
 				if (isSystemError(error)) signal.throwIfAborted();
 				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
@@ -159,12 +162,14 @@ export class Prover {
 					await this.#waitForDiskSpace();
 					continue;
 				}
+
 				if (isLastTry && error instanceof UnverifiedProofError) {
 					throw new EngineError(
 						`M${this.#exponent}: its result is withheld, because its proof cannot be verified: ${error.message}`,
 					);
 				}
 				if (isLastTry) return this.#log(`no proof in ${file}: ${error.message}`);
+
 				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot build the proof now, will retry: ${error.message}`);
 				await this.#sleep(retryMs);
 				retryMs *= 2;
@@ -197,6 +202,7 @@ export class Prover {
 	async #proveOnce(claim: Claim, isLastTry: boolean): Promise<ProofSummary | undefined> {
 		const store = this.#store;
 		if (store === undefined) throw new Error("a proof needs the residues of its test");
+
 		const planned = store.power;
 		while (store.power > 0) {
 			try {
@@ -206,14 +212,16 @@ export class Prover {
 				}
 				return await this.#verifyAndMove(store, claim.result);
 			} catch (error) {
-				if (error instanceof DamagedResidueError) await this.#repair(store, error.iteration, isLastTry);
-				else {
+				if (error instanceof DamagedResidueError) {
+					await this.#repair(store, error.iteration, isLastTry);
+				} else {
 					// The partial proof file would take space that a lower power needs.
 					if (isDiskFull(error)) await removeBegunProof(this.#unverifiedPath);
 					throw error;
 				}
 			}
 		}
+
 		await store.remove();
 		return this.#findEarlierProof(claim.result);
 	}
@@ -224,17 +232,22 @@ export class Prover {
 		const { squarers, signal } = this.#context;
 		const { power } = store;
 		const iterations = proofPoints(exponent, power);
+
 		/** Returns the residue with this 1-based number, as buildProof() requests it. */
 		const residue = async (point: number): Promise<Uint8Array> => {
 			const iteration = iterations[point - 1]!;
 			if (iteration === exponent) return last.residue;
+
 			const reading = store.read(iteration);
 			const bytes = await (isLastTry ? reading.catch(() => undefined) : reading);
 			if (bytes === undefined) throw new DamagedResidueError(iteration);
+
 			return bytes;
 		};
+
 		// Create the target folder first, to fail before the long work on the proof.
 		ensureFolder(dirname(this.#pathFor(power)));
+
 		// If the test had errors, the proof is built with a longer Fourier transform where possible.
 		const squarer =
 			result.errors > 0
@@ -248,11 +261,15 @@ export class Prover {
 	async #repair(store: ResidueStore, iteration: number, isLastTry: boolean): Promise<void> {
 		const exponent = this.#exponent;
 		const isAffordable = this.#recomputedCount < MAX_RECOMPUTED_SHARE * store.points.length;
+
 		// In a very short test, rounding can put a proof residue beyond the last iteration. Such a residue is not
 		// recomputed.
 		if (isAffordable && !isLastTry && iteration < exponent) {
 			const audit = new ResidueAudit(exponent, store, exponent, this.#context);
-			if (await audit.recompute(iteration)) return void this.#recomputedCount++;
+			if (await audit.recompute(iteration)) {
+				this.#recomputedCount++;
+				return;
+			}
 		}
 		store.giveUp(iteration);
 	}
@@ -266,8 +283,10 @@ export class Prover {
 			},
 		);
 		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);
+
 		assertSameResult(verdict, result);
 		await move(this.#unverifiedPath, target);
+
 		// Ignore a failure to delete the residues: the proof is complete, and leftovers are deleted later with the test's
 		// saves.
 		await explainIfRefused(store.remove());
@@ -295,6 +314,7 @@ export class Prover {
 			checkFences(this.#folder);
 			return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
 		}
+
 		const verdict = await verifyProof(existing, this.#context);
 		const isValid =
 			verdict.number === numberName(this.#exponent, result.knownFactors) &&
@@ -302,6 +322,7 @@ export class Prover {
 			verdict.refusal === null;
 		if (!isValid) return this.#log(`${existing} does not contain a proof of this test`);
 		assertSameResult(verdict, result);
+
 		return verdict.proof;
 	}
 

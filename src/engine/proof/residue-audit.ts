@@ -71,6 +71,7 @@ export class ResidueAudit {
 		const previous = this.#points.findLast((point) => point < iteration)!;
 		const start = await this.#read(previous);
 		if (start === undefined) return false;
+
 		this.#residues.add(iteration, await this.#square(start, iteration - previous));
 		this.#context.onWarning(`M${this.#exponent}: the stored residue of iteration ${iteration} was recomputed`);
 		return true;
@@ -86,9 +87,11 @@ export class ResidueAudit {
 			const residue = await this.#read(points[index]!);
 			return residue === undefined ? stay() : saveAt(this.#exponent, points[index]!, residue, save.history, audit);
 		};
+
 		if (good < 0 || good === last) return stay();
 		if (isRepaired === true) return (await this.#holds(good, good + 1)) ? moveTo(good + 1, {}) : stay();
 		if (bad === good + 1) return (await this.recompute(points[bad]!)) ? moveTo(bad, { isRepaired: true }) : stay();
+
 		const end = bad < 0 ? last : Math.floor((good + bad) / 2);
 		return (await this.#holds(good, end)) ? moveTo(end, { wrongAt }) : stay({ wrongAt: points[end] });
 	}
@@ -109,6 +112,7 @@ export class ResidueAudit {
 			products !== undefined &&
 			!isZero(products.right) &&
 			Buffer.compare(await this.#square(products.left, span), products.right) === 0;
+
 		await save.remove();
 		return holds;
 	}
@@ -122,15 +126,18 @@ export class ResidueAudit {
 		let [done = 0] = saved?.position ?? [];
 		let [left = squarer.digitsOf(1n), right = left] = saved?.values ?? [];
 		const state = () => ({ position: [done], values: [left, right] });
+
 		const times = (product: Digits, residue: Uint8Array, squarings: number): Digits => {
 			squarer.load(residue);
 			squarer.square(squarings);
 			squarer.multiply(product);
 			return squarer.save();
 		};
+
 		await save.runSteps(state, async () => {
 			const residue = done < points.length ? await this.#read(points[done]!) : undefined;
 			if (residue === undefined) return false;
+
 			if (done < points.length - 1) left = times(left, residue, 0);
 			// The audit's equation needs residues that are exactly `span` squarings apart. If this one is closer to its
 			// predecessor, square it to make up the difference.
@@ -139,6 +146,7 @@ export class ResidueAudit {
 			return true;
 		});
 		if (done < points.length) return undefined;
+
 		await save.write(state());
 		return { left: squarer.bytesOf(left), right: squarer.bytesOf(right) };
 	}
@@ -150,6 +158,7 @@ export class ResidueAudit {
 		const request = { exponent: this.#exponent, start: () => Promise.resolve(start), squarings, store };
 		const { last } = await squareChecked({ ...request, kind: "verify" }, this.#context);
 		assertIntact(last, "a residue for the proof");
+
 		return last.residue;
 	}
 

@@ -52,9 +52,11 @@ export class ResidueStore {
 	constructor(options: ResidueStoreOptions) {
 		this.#options = options;
 		attempt(() => this.#renameOldFiles(), undefined);
+
 		let { power } = options;
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
 		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
+
 		// An unreachable disk makes all files look missing, so rule that out before lowering the power.
 		if (power < options.power) checkFences(options.folder);
 		this.#setPower(power);
@@ -104,11 +106,13 @@ export class ResidueStore {
 			const reason = explainFileError(this.#writeError);
 			onWarning(`M${exponent}: cannot save the residues for its proof: ${reason}`, "save-failed");
 		}
+
 		const syncFile = async (iteration: number): Promise<void> => {
 			await using file = await open(this.#path(iteration), "r+");
 			await sync(file);
 			this.#unsynced.delete(iteration);
 		};
+
 		// Ignore sync errors: the file stays in #unsynced, so the next flush() retries it.
 		await Promise.all([...this.#unsynced].map((iteration) => explainIfRefused(syncFile(iteration))));
 	}
@@ -160,10 +164,14 @@ export class ResidueStore {
 		const { exponent, folder } = this.#options;
 		this.#power = power;
 		this.#points = power === 0 ? [] : proofPoints(exponent, power).toSorted((a, b) => a - b);
+
 		const needed = new Set(this.#points);
 		for (const collection of [this.#pending, this.#unsynced]) {
-			for (const iteration of collection.keys()) if (!needed.has(iteration)) collection.delete(iteration);
+			for (const iteration of collection.keys()) {
+				if (!needed.has(iteration)) collection.delete(iteration);
+			}
 		}
+
 		for (const name of attempt(() => readdirSync(folder), [])) {
 			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) {
 				attempt(() => rmSync(join(folder, name)), undefined);
@@ -191,18 +199,21 @@ export class ResidueStore {
 				writeFileSync(path, content);
 			} catch (error) {
 				if (!isSystemError(error)) throw error;
+
 				// Removes the incomplete file, which would waste space.
 				attempt(() => rmSync(path, { force: true }), undefined);
 				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
 				if (this.#writeError === undefined) {
 					onWarning(`M${exponent}: ${reason}: keeping the proof residues in memory for now`, "save-failed");
 				}
+
 				this.#writeError = error;
 				return;
 			}
 			this.#pending.delete(iteration);
 			this.#unsynced.add(iteration);
 		}
+
 		this.#writeError = undefined;
 	}
 

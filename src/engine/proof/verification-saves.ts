@@ -81,9 +81,11 @@ export class VerificationSaves {
 			// to do.
 			const isEndOfLongRun = iteration === iterations && (hasSaved || resumedAt > 0);
 			if (store === undefined || !(signal.aborted || timer.isDue || isEndOfLongRun)) return;
+
 			const startedAt = now();
 			if (!hasSaved) await folded.save();
 			hasSaved = true;
+
 			// Reuse the save format of a probable-prime test (PRP). Only `current` is used to resume.
 			const current = withChecksum({ iteration, shift: 0, residue: squarer.readBytes() });
 			const state = { kind: "PRP", exponent, current, verified: current } as const;

@@ -56,15 +56,21 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const started = now();
 		const { number, power, multiplicity, base, hashSize } = file.header;
 		await context.checkRequirements?.(number.n);
+
 		// Read all residues once, to reject an invalid file before memory is allocated for the arithmetic.
-		for (let proof = 0; proof < multiplicity; proof++) for (let i = 0; i <= power; i++) await file.residue(proof, i);
+		for (let proof = 0; proof < multiplicity; proof++) {
+			for (let i = 0; i <= power; i++) await file.residue(proof, i);
+		}
+
 		const md5 = await md5Of(path);
 		const saves = new VerificationSaves(number.text, md5, context);
 		const outcome = await verifyWithRetry(path, file, saves, context);
 		const claims = resultWithChecksum({ exponent: number.n, ...outcome });
+
 		await saves.remove();
 		if (outcome === INCONCLUSIVE || outcome === DAMAGED) throw new EngineError(`${path}: ${outcome.refusal}`);
 		if ((await md5Of(path)) !== md5) throw new EngineError(`${path}: the file changed during verification`);
+
 		const proof = { version: PROOF_VERSION, power, hashSize, md5, file: path };
 		const cost = { squarings: totalCost(file.header), seconds: (now() - started) / 1000 };
 		return { number: number.text, base, proof, multiplicity, ...claims, ...cost };
@@ -98,16 +104,19 @@ async function verifyWithRetry(
 	const { number, multiplicity } = file.header;
 	const iterations = squaringsAfterFolding(file.header) * multiplicity;
 	let transformLength = 0;
+
 	// Keep no reference to the first attempt's squarer, so that its memory can be freed before a second attempt.
 	const attemptWith = (squarer: Squarer): Promise<Outcome> => {
 		transformLength = squarer.transformLength;
 		return new Attempt(file, squarer, saves, context).run().finally(() => squarer.close());
 	};
+
 	const use = { iterations, pause: pauseUnlessAborted(context.signal), slots: POWER_SLOTS };
 	const first = await (number.isMersenne
 		? context.squarers.fastest(number.n, use).then(attemptWith)
 		: attemptWith(new BigIntSquarer(number.modulus.toString(2).length, POWER_SLOTS, number.modulus)));
 	if (first.refusal === null || transformLength === 0) return first;
+
 	const second = await attemptWith(context.squarers.different(number.n, transformLength, POWER_SLOTS));
 	if (second.refusal !== first.refusal) context.onWarning(`${path}: one run says ${first.refusal}, another does not`);
 	return second;
@@ -134,6 +143,7 @@ class Attempt {
 		const file = this.#file;
 		const squarer = this.#squarer;
 		const { number, power, multiplicity } = file.header;
+
 		const { signal, isOwn = false } = this.#context;
 		const pause = pauseUnlessAborted(signal);
 		let start = await startValue(file.header, squarer, pause);
@@ -147,19 +157,25 @@ class Attempt {
 				this.#saves.nextFold(squarer.exponent),
 				pause,
 			);
+
 			this.#costSoFar += 2 * power * POWER_SQUARINGS;
 			if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
+
 			// Reject zero, which would satisfy any claim. A cheater could produce it with middle residues that are multiples
 			// of the number's factors.
 			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
+
 			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
+
 			if (!areCongruent(reached, folded.b, number, squarer)) {
 				refusal = "the squarings do not lead from the start to the residue";
 			}
+
 			// This proof's final residue is the start value of the next proof in the file.
 			start = final.residue;
 		}
+
 		const interpret = (skipsCheat: boolean): Promise<Outcome> =>
 			fermatVerdict(file.header, final.residue, { squarer, pause, isOwn: skipsCheat });
 		// Derive the prime/composite verdict twice to catch hardware errors, because the proof covers only the squarings.
@@ -167,6 +183,7 @@ class Attempt {
 		const outcome = await interpret(isOwn);
 		if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
 		if (checksumOfResult({ ...outcome, refusal: null }) !== expected || !isIntact(final)) return DAMAGED;
+
 		return { ...outcome, refusal: refusal ?? outcome.refusal };
 	}
 
@@ -179,6 +196,7 @@ class Attempt {
 		const stepLength = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
 		const run = await this.#saves.nextRun(squarer, folded, squarings);
 		this.#costSoFar += run.resumedAt;
+
 		const resumedAt = run.resumedAt === 0 ? 0 : this.#costSoFar;
 		for (let done = run.resumedAt; done < squarings; done += stepLength) {
 			const count = Math.min(stepLength, squarings - done);
@@ -187,11 +205,13 @@ class Attempt {
 			this.#context.onSquarings(count);
 			this.#costSoFar += count;
 			if (!this.#isRoundOffSafe()) return undefined;
+
 			this.#reportIfDue(resumedAt, (now() - before) / count);
 			await yieldToEventLoop();
 			await run.onStep(done + count);
 			this.#context.signal.throwIfAborted();
 		}
+
 		return squarer.readBytes();
 	}
 
@@ -254,6 +274,7 @@ async function fold(
 	const challenge = new Challenge(final, hashSize);
 	const challenges: bigint[] = [];
 	const stored = await save.read();
+
 	// Ignore a save with a corrupt step count: the fold would read past the end of the file and reject the proof.
 	const saved = (stored?.position[0] ?? 0) <= 2 * power ? stored : undefined;
 	let [steps = 0] = saved?.position ?? [];
@@ -264,10 +285,12 @@ async function fold(
 		async () => {
 			const level = Math.floor(steps / 2);
 			if (level === power) return false;
+
 			while (challenges.length <= level) {
 				middle = await file.residue(proof, challenges.length + 1);
 				challenges.push(challenge.next(middle));
 			}
+
 			if (steps % 2 === 0) {
 				// Update the claim's end with the middle M and the challenge h: B := M^h B.
 				await loadPower(squarer, middle, challenges[level]!, pause);
@@ -281,6 +304,7 @@ async function fold(
 				multiplyBy(squarer, middle);
 				a = squarer.readBytes();
 			}
+
 			steps++;
 			return true;
 		},

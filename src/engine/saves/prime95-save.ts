@@ -110,13 +110,16 @@ export function decodePrime95Save(file: Buffer): Prime95Save {
 	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic))) {
 		throw new InvalidSaveError("it is not an unfinished test of a Mersenne number");
 	}
+
 	assertOrdered(3, exponent, MAX_TRANSFORM_EXPONENT);
+
 	const isLucasLehmer = file.readUInt32LE(OFFSET.magic) === LL_MAGIC;
 	const body = new BodyReader(file, exponent);
 	const { errors, counter } = body.words("errors", "counter");
 	const test = isLucasLehmer
 		? readLucasLehmer(body, exponent, counter)
 		: convertPrp(readPrp(body, counter, file.readUInt32LE(OFFSET.version)), exponent);
+
 	body.verifyChecksum();
 	const count = ({ shift, mask }: { shift: number; mask: number }): number => (errors >>> shift) & mask;
 	const failedChecks = count(isLucasLehmer ? ERROR_COUNTERS.jacobi : ERROR_COUNTERS.gerbicz);
@@ -139,17 +142,22 @@ function readPrp(body: BodyReader, counter: number, version: number): PrpRecord 
 	if (fields.base !== 3 || fields.onlySquares !== 1 || !FERMAT_RESIDUE_TYPES.has(fields.residueType)) {
 		throw new InvalidSaveError("it is not a test with base 3 and residue type 1");
 	}
+
 	const { power, hasResult } = body.words("power", "unused", "unused", "hasResult");
 	if (hasResult !== 0) throw new InvalidSaveError("its test has already finished");
+
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "unused");
+
 	// Older saves don't store the proof version. They use version 1, which stores residues at different iterations than
 	// ours.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	assertOrdered(0, power, MAX_PROOF_POWER);
+
 	const proof = { power, parts: proofParts, version: proofVersion };
 	const state = PRP_STATES[fields.state];
 	if (state === undefined) throw new InvalidSaveError("it is damaged: the state of its test is unknown");
+
 	const residues = Object.fromEntries(state.residues.map((name) => [name, body.residue()]));
 	return { ...fields, counter, proof, phase: state.phase, residues };
 }
@@ -159,17 +167,21 @@ function convertPrp(record: PrpRecord, exponent: number): Omit<Prime95Save, "his
 	const current = pointToResumeFrom(record);
 	assertOrdered(0, current.iteration, exponent);
 	assertOrdered(0, current.shift, exponent);
+
 	let verified = current;
 	let gerbicz: GerbiczState | undefined;
 	if (residues.verified !== undefined && residues.product !== undefined) {
 		assertOrdered(0, lastCheckAt, current.iteration);
 		assertOrdered(1, block, exponent);
+
 		const shift = shiftBefore(current.shift, current.iteration - lastCheckAt, exponent);
 		verified = { iteration: lastCheckAt, shift, residue: residues.verified };
+
 		const product =
 			phase === "beforeProduct" ? productOf(residues.product, current.residue, exponent) : residues.product;
 		gerbicz = { block, product, checkDue: phase === "checking" };
 	}
+
 	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proof };
 }
 
@@ -231,12 +243,15 @@ class BodyReader {
 		this.#sum = (this.#sum + wordCount) >>> 0;
 		const start = this.#offset;
 		for (let i = 0; i < wordCount; i++) this.word();
+
 		const stored = this.#file.subarray(start, this.#offset);
 		const residue = new Uint8Array(Math.ceil(this.#exponent / 8));
 		residue.set(stored.subarray(0, residue.length));
+
 		if (!isZero(stored.subarray(residue.length)) || !isResidue(residue, this.#exponent)) {
 			throw new InvalidSaveError("it contains a value that is not a residue of its exponent");
 		}
+
 		return residue;
 	}
 

@@ -152,6 +152,7 @@ export function* encodeSave({ iterations, state, history }: Save): Generator<Uin
 		},
 	};
 	const text = Buffer.from(`${MAGIC}${JSON.stringify(header)}\n`);
+
 	const hash = createHash("sha256");
 	for (const part of [text, current.residue, verified.residue, final?.residue, product, checking?.residue]) {
 		if (part === undefined) continue;
@@ -167,6 +168,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
+
 	const { kind, exponent, iterations, history, block, checkDue } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
@@ -179,12 +181,14 @@ export function decodeSave(file: Uint8Array): Save {
 		}
 		return residue;
 	};
+
 	const nextPoint = (name: PointName): Point => {
 		const [iteration, shift] = header[name]!;
 		const point = { iteration, shift, residue: nextResidue(), checksum: header.checksums?.[name] };
 		if (!isIntact(point)) throw new InvalidSaveError(`its residue "${name}" was damaged before it was written`);
 		return point;
 	};
+
 	const current = nextPoint("current");
 	const verified = nextPoint("verified");
 	const final = header.final && nextPoint("final");
@@ -193,11 +197,13 @@ export function decodeSave(file: Uint8Array): Save {
 			? undefined
 			: { block, product: nextResidue(), checkDue, final, checking: header.checking && nextPoint("checking") };
 	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
+
 	// Old saves have no checksum per residue, so their iteration counts are checked against their shifts instead.
 	const agrees = (point: Point): boolean => point.checksum !== undefined || shiftsAgree(point, current, exponent);
 	if (!agrees(verified) || (final !== undefined && (final.iteration !== iterations || !agrees(final)))) {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");
 	}
+
 	const { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin } = header;
 	const position = { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin };
 	return { iterations, state: { kind, exponent, current, verified, gerbicz, ...position }, history };
@@ -225,10 +231,13 @@ export function summaryOf(firstBytes: Uint8Array): {
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
 	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");
+
 	const end = beginning.indexOf("\n", MAGIC.length);
 	if (end < 0) throw new InvalidSaveError("its header is truncated");
+
 	const header = attempt((): unknown => JSON.parse(beginning.slice(MAGIC.length, end)), null);
 	if (!isHeader(header)) throw new InvalidSaveError("its header is damaged");
+
 	return { header, start: end + 1 };
 }
 

@@ -21,6 +21,7 @@ export async function savedTests(folder: string): Promise<{ readonly exponent: n
 		const hasTestBegun = work === "ll" || work === "prp";
 		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: hasTestBegun ? summary.done : 0 });
 	}
+
 	return tests;
 }
 

@@ -55,8 +55,10 @@ export function savedBounds(dataDir: string | null, exponent: number): { b1: num
 		const match = names.map((name) => pattern.exec(name)).find((each) => each !== null);
 		return match && Number(match[1]);
 	};
+
 	const b1 = numberAfter(`M${exponent}-p-1-`);
 	if (b1 === undefined) return undefined;
+
 	const b2 = numberAfter(`M${exponent}-p-1-${b1}-`);
 	return b2 === undefined ? { b1 } : { b1, b2 };
 }
@@ -112,6 +114,7 @@ export class SaveStore {
 	async #readFrom(path: string, { exponent, kind, iterations }: SavedWork): Promise<Save | undefined> {
 		const bytes = await readIfPresent(path, maxSaveBytes(exponent));
 		if (bytes === undefined) return undefined;
+
 		try {
 			const save = decodeSave(bytes);
 			const isSame = save.state.exponent === exponent && save.state.kind === kind;
@@ -124,6 +127,7 @@ export class SaveStore {
 			await rename(path, `${path}.refused`);
 			this.#onWarning(`${path} is refused: ${error.message}`);
 		}
+
 		return undefined;
 	}
 

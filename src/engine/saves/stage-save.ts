@@ -97,6 +97,7 @@ export class StageSave<Value> {
 		const header = Buffer.from(`${MAGIC}${JSON.stringify(position)}\n`);
 		const hash = createHash("sha256").update(header);
 		yield header;
+
 		for (const value of values) {
 			const bytes = this.#format.bytesOf(value);
 			hash.update(bytes);
@@ -113,6 +114,7 @@ export class StageSave<Value> {
 		const beginning = await read(0, HEADER_BYTES);
 		const header = beginning.subarray(0, beginning.indexOf("\n", MAGIC.length) + 1);
 		const hash = createHash("sha256").update(header);
+
 		const valueBytes = Math.ceil(this.#format.exponent / 8);
 		const values: Value[] = [];
 		let offset = header.length;
@@ -121,10 +123,12 @@ export class StageSave<Value> {
 			hash.update(bytes);
 			values.push(this.#format.digitsOf(bytes));
 		}
+
 		const text = header.toString();
 		const position = attempt((): unknown => JSON.parse(text.slice(MAGIC.length)), undefined);
 		const isSound = text.startsWith(MAGIC) && hash.digest().equals(await read(offset, DIGEST_BYTES));
 		if (isSound && Array.isArray(position)) return { position, values };
+
 		this.#context.onWarning(`${path} is damaged and will be ignored`);
 		return undefined;
 	}

@@ -42,13 +42,16 @@ export async function recoverOldVerified(
 	squarer.multiply(
 		squarer.digitsOf(await runInThread(HALF_GCD_MODULE, inverse, [bytesToBigInt(power), modulus], pause)),
 	);
+
 	const quotient = squarer.readBytes();
 	const equalBytes = quotient.reduce((count, byte, i) => count + Number(byte === verified.residue[i]), 0);
 	const canCompare = quotient.length >= MIN_BYTES_TO_COMPARE;
 	if (canCompare && equalBytes > quotient.length / 2) return withChecksum({ ...verified, residue: quotient });
+
 	// The saved residue seems right, but its iteration number could be corrupt. Trust it only if the shift is non-zero,
 	// because the shifts then cross-check the iteration.
 	if (canCompare && verified.shift !== 0) return withChecksum(verified);
+
 	throw new DamagedStateError("its save fails the error check", { isInSave: true });
 }
 

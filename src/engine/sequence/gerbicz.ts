@@ -78,6 +78,7 @@ export abstract class GerbiczSequence extends Sequence {
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
 		this.#begunCheck = gerbicz?.checking;
 		this.#isCheckDue = gerbicz?.checkDue ?? isCheckDueInOldSave(this, this.verified, this.blockLength);
+
 		// A test that is resumed from Prime95's save or from its stored residues may be exactly at its last iteration. Its
 		// current point is then the result.
 		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? resume?.current : undefined);
@@ -111,6 +112,7 @@ export abstract class GerbiczSequence extends Sequence {
 			const nextToKeep = this.iteration < this.iterations ? this.nextIterationToKeep() : Number.POSITIVE_INFINITY;
 			const squarings = Math.min(left, toBlockEnd, nextToKeep - this.iteration);
 			this.square(squarings);
+
 			this.count(squarings);
 			this.shift = shiftAfter(this.shift, squarings, this.exponent);
 			left -= squarings;
@@ -118,6 +120,7 @@ export abstract class GerbiczSequence extends Sequence {
 			if (this.iteration === this.iterations) this.#keepFinal();
 			if (squarings === toBlockEnd) this.#endBlock();
 		}
+
 		return count - left;
 	}
 
@@ -126,6 +129,7 @@ export abstract class GerbiczSequence extends Sequence {
 		const point = this.point();
 		this.#product = this.#savedProduct();
 		this.#pointUnderCheck = point;
+
 		try {
 			if (this.#hasOldFinal) {
 				this.#final = await confirmOldFinal(this.#final!, point, this.squarer, pause);
@@ -137,8 +141,10 @@ export abstract class GerbiczSequence extends Sequence {
 			this.#pointUnderCheck = undefined;
 			this.#checkedSquarings = undefined;
 		}
+
 		this.assertCountersAgree();
 		if (!isIntact(point)) return false;
+
 		this.verified = point;
 		this.#product = this.squarer.digitsOf(point.residue);
 		this.#isCheckDue = false;
@@ -220,17 +226,21 @@ export abstract class GerbiczSequence extends Sequence {
 
 	async #equationHolds(point: Point, pause: Pause): Promise<boolean> {
 		const squarer = this.squarer;
+
 		// The right side of the Gerbicz equation: the product, squared `blockLength` times, times the verified residue.
 		await this.#squareProduct(pause);
 		const power = this.verified.checksum === undefined ? squarer.readBytes() : undefined;
 		this.#multiplyBy(this.verified.residue);
 		const expected = this.#digest();
+
 		// The left side of the Gerbicz equation: the running product times the current residue.
 		squarer.restore(this.#savedProduct());
 		this.#multiplyBy(point.residue);
+
 		// Reject zero, for which #digest() returns undefined. A power of 3 is never zero, but an error that zeroes the
 		// residue would satisfy the Gerbicz equation as 0 = 0.
 		if (expected !== undefined && this.#digest() === expected) return true;
+
 		if (power !== undefined) this.verified = await recoverOldVerified(this.verified, power, squarer, pause);
 		return false;
 	}
@@ -244,6 +254,7 @@ export abstract class GerbiczSequence extends Sequence {
 		if (this.#begunCheck === undefined) this.beginCheck(this.#savedProduct());
 		else this.squarer.load(this.#begunCheck.residue);
 		this.#begunCheck = undefined;
+
 		const step = Math.max(1, Math.floor(CHECK_STEP_BITS / this.exponent));
 		const square = this.squaringsOfCheck();
 		while (done < this.blockLength) {

@@ -45,6 +45,7 @@ export class LaneSequences {
 		);
 		this.#shifts = this.#starts.map(({ shift }) => shift);
 		squarer.load(this.#starts.map(({ residue }) => residue));
+
 		this.#blockLength =
 			kind === "LL"
 				? Number.POSITIVE_INFINITY
@@ -68,19 +69,24 @@ export class LaneSequences {
 		const nextEnd = Math.min(...this.#iterationCounts.filter((end) => end > this.iteration));
 		const blockEnd = (Math.floor(this.iteration / this.#blockLength) + 1) * this.#blockLength;
 		const squarings = Math.min(count, nextEnd - this.iteration, blockEnd - this.iteration);
-		if (this.#kind === "LL") this.#shifts = this.#squarer.squareMinusTwo(squarings, this.#shifts);
-		else {
+		if (this.#kind === "LL") {
+			this.#shifts = this.#squarer.squareMinusTwo(squarings, this.#shifts);
+		} else {
 			this.#squarer.square(squarings);
 			this.#shifts = this.#shifts.map((shift, i) => shiftAfter(shift, squarings, this.#squarer.exponents[i]!));
 		}
+
 		this.iteration += squarings;
 		if (this.iteration === nextEnd) {
 			const points = this.#points();
-			for (const [i, point] of points.entries()) if (this.#iterationCounts[i] === nextEnd) this.finalPoints[i] = point;
+			for (const [i, point] of points.entries()) {
+				if (this.#iterationCounts[i] === nextEnd) this.finalPoints[i] = point;
+			}
 			// Reload the bytes just read, so that the error check also covers their conversion.
 			this.#squarer.load(points.map(({ residue }) => residue));
 			for (const point of points) assertIntact(point, "a residue");
 		}
+
 		if (this.iteration === blockEnd) this.#multiplyIntoProducts();
 		return squarings;
 	}
@@ -92,13 +98,16 @@ export class LaneSequences {
 	check(): boolean {
 		this.#assertIntact();
 		if (this.#kind === "LL") return true;
+
 		const squarer = this.#squarer;
 		const expected = squarer.bytesOf(this.#products);
 		squarer.load(this.#starts.map(({ residue }) => residue));
+
 		const starts = squarer.readWords();
 		squarer.loadWords(this.#previousProducts);
 		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
+
 		// Reject zero. A power of 3 is never zero, but an error that zeroes the residue would satisfy the Gerbicz equation
 		// as 0 = 0.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);

@@ -86,13 +86,16 @@ export class LucasLehmer extends Sequence {
 		const residue = unshiftedBytes(point, this.exponent);
 		const started = now();
 		this.#pointUnderCheck = point;
+
 		const symbol = await this.#symbolOf(residue, pause).finally(() => (this.#pointUnderCheck = undefined));
 		this.#lastCheckAt = now();
 		this.#checkMs = this.#lastCheckAt - started;
+
 		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as zero.)
 		const isEarlyZero = isZero(point.residue) && point.iteration < this.exponent - 2;
 		const isTwo = residue[0] === 2 && isZero(residue.subarray(1));
 		if (symbol === 1 || isTwo || isEarlyZero) return false;
+
 		this.verified = point;
 		return true;
 	}

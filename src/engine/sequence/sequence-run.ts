@@ -97,8 +97,10 @@ export async function runSequence(sequence: Sequence, context: RunContext): Prom
 			else run.step();
 			await run.pause();
 		}
+
 		const last = sequence.result();
 		sequence.assertCountersAgree();
+
 		const { transformLength } = sequence.squarer;
 		return { last, history: run.history(), transformLength, save: () => run.save() };
 	} catch (error) {
@@ -129,6 +131,7 @@ class SequenceRun {
 
 	constructor(sequence: Sequence, context: RunContext) {
 		const { seconds = 0, errors = 0, failedChecks = 0, roundOff = 0 } = context.history ?? {};
+
 		this.#sequence = sequence;
 		this.#context = context;
 		this.#saveTimer = new SaveTimer(sequence.exponent, context);
@@ -144,6 +147,7 @@ class SequenceRun {
 		const done = this.#sequence.advance(this.#squaringsPerStep);
 		const tookMs = Math.max(now() - before, 1e-3);
 		this.#context.onSquarings?.(done);
+
 		if (done > 0) {
 			const ms = tookMs / done;
 			// Steps are weighted by their length. Otherwise one short step that was preempted would dominate the average.
@@ -152,6 +156,7 @@ class SequenceRun {
 			this.#msPerIteration = (earlier * (this.#msPerIteration ?? ms) + tookMs) / this.#squaringsAveraged;
 			this.#squaringsPerStep = nextStepLength(this.#squaringsPerStep, ms);
 		}
+
 		const roundOff = this.#sequence.squarer.takeRoundOff();
 		// A round-off of NaN fails this comparison, and so counts as an error.
 		if (roundOff <= this.#sequence.roundOffLimit) this.#totals.roundOff = Math.max(this.#totals.roundOff, roundOff);
@@ -177,10 +182,12 @@ class SequenceRun {
 		const { signal, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#context;
 		await yieldToEventLoop();
 		const time = now();
+
 		if (signal?.aborted) {
 			await this.save();
 			throw signal.reason;
 		}
+
 		if (time - this.#lastReportAt >= progressIntervalMs && this.#msPerIteration !== undefined) {
 			this.#lastReportAt = time;
 			this.#reportProgress(this.#msPerIteration);
@@ -192,6 +199,7 @@ class SequenceRun {
 	async save(): Promise<void> {
 		const { store, onWarning } = this.#context;
 		const { exponent, iterations } = this.#sequence;
+
 		const at = now();
 		const writing = store?.write({ iterations, state: this.#sequence.state(), history: this.history() });
 		const refusal = await explainIfRefused(writing);
@@ -236,12 +244,14 @@ class SequenceRun {
 		this.#hasRolledBack = true;
 		if (isExpected) this.#sequence.needsMargin = true;
 		else this.#countError(cause);
+
 		const error: RunError = { cause: isExpected ? "round-off" : cause, errorsInARow: this.#errorsInARow };
 		const squarer = this.#context.squarers.safer(failed, error);
 		if (squarer !== failed) failed.close();
 		this.#sequence.rollBack(squarer);
 		squarer.takeRoundOff();
 		this.#msPerIteration = undefined;
+
 		const problem = cause === "check" ? "check failed" : `round-off ${roundOff.toFixed(3)}`;
 		const retry = `rolling back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
 		const note = isExpected ? "; this can happen at a transform's size limit and is not counted as an error" : "";

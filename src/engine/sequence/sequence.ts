@@ -52,6 +52,7 @@ export abstract class Sequence {
 		this.exponent = squarer.exponent;
 		this.iterations = iterations;
 		this.squarer = squarer;
+
 		this.verified = resume?.verified ?? current;
 		this.needsMargin = resume?.needsMargin === true;
 		this.shift = current.shift;

@@ -107,6 +107,7 @@ export class BigIntSquarer implements Squarer {
 
 	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number> {
 		const { length } = result;
+
 		// The factors are read first, because the result may overwrite their slots.
 		const a = first.map((slot) => this.#slotOrZero(slot));
 		const b = second.map((slot) => this.#slotOrZero(slot));
@@ -116,6 +117,7 @@ export class BigIntSquarer implements Squarer {
 			for (const [i, coefficient] of a.entries()) sum += coefficient * (b[(power - i + length) % length] ?? 0n);
 			this.#slots[slot] = this.#reduce(sum);
 		}
+
 		return ALL_IN_ONE_STEP;
 	}
 

@@ -54,9 +54,11 @@ export function agreesWithBigInt(
 	const numberCount = shape.independentLanes ? shape.lanes : 1;
 	const references = Array.from({ length: numberCount }, () => new BigIntSquarer(exponent, SLOT_COUNT));
 	const shifts = references.map((_, lane) => revealingShift(shape.length) + lane);
+
 	// The start value is a power of 3 with almost as many bits as fit. Its bits have no pattern.
 	const start = 3n ** BigInt(Math.floor((exponent - shape.lanes) / Math.log2(3)));
 	references.forEach((reference, lane) => reference.load(start << BigInt(lane)));
+
 	const squarer = new LaneSquarer({
 		exponents: references.map(() => exponent),
 		shape,
@@ -69,6 +71,7 @@ export function agreesWithBigInt(
 		squarer.squareMinusTwo(CHECK_SQUARINGS, shifts);
 		references.forEach((reference, lane) => reference.squareMinusTwo(CHECK_SQUARINGS, shifts[lane]!));
 		for (const each of [squarer, ...references]) runMultiplications(each, multipliesPolynomials);
+
 		const results = squarer.read();
 		const isSame = references.every((reference, lane) => Buffer.compare(reference.readBytes(), results[lane]!) === 0);
 		return isSame && squarer.takeRoundOff() < ROUND_OFF_LIMIT;
@@ -82,13 +85,16 @@ function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPoly
 	// The squarer's value x becomes (3 x^2)^2, and keep() copies it to a slot.
 	squarer.raise(Uint8Array.of(1, 0));
 	squarer.keep(A);
+
 	if (multipliesPolynomials) {
 		// Spread the generator, because the multiplication runs only while it is iterated.
 		void [...squarer.multiplyPolynomials([A, A], [A, A], RESULT_SLOTS)];
 		squarer.sumProducts([CHECK_SUM]);
 	}
+
 	squarer.multiplyByKept(A);
 	squarer.keep(B);
+
 	// Multiply by the difference of the two slots: x := x (A - B).
 	squarer.multiplyByKept(A, B);
 }
@@ -117,6 +123,7 @@ const MIN_LENGTH_RATIO = 16;
 export function shapesToCheck(shape: Shape): Shape[] {
 	const { length, lanes, rowStages, columnStages } = shape;
 	if (shape.independentLanes) return [smallestEquivalent(shape)];
+
 	// The kernel has separate code for long rows and for long columns. Check each with its own shape, because a shape
 	// with both would take too long.
 	const withLongRows = rowStages > ORDINARY_ROW_STAGES ? radixFourShapes(lanes, 0, rowStages) : [];

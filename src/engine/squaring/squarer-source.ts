@@ -97,6 +97,7 @@ export class SquarerSource {
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const usual = this.#lengthFor(exponent, coefficients);
+
 		// Error-checked work may use a shorter FFT, unless it needs many slots: slotsFor() has budgeted their memory for
 		// the usual length.
 		const mayBeShorter = isChecked && slots <= 1 && coefficients === 0;
@@ -111,6 +112,7 @@ export class SquarerSource {
 		const { plans, threads } = this.#options;
 		const known = plans.find(length, threads);
 		if (known !== undefined) return known.msPerIteration;
+
 		const squarer = this.#create(exponent, { length, slots: 0 });
 		const ms = new SquaringTimer(squarer, QUICK_TIMING_MS).fastest();
 		squarer.close();
@@ -120,6 +122,7 @@ export class SquarerSource {
 	/** The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search. */
 	slotsFor(exponent: number, maxBytes: number = this.#options.maxMemoryBytes ?? Infinity): number {
 		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
+
 		const allowedBytes = Math.min(this.#options.memoryBytes ?? 0, maxBytes);
 		let fitting = 0;
 		let tooMany = MAX_SLOTS + 1;
@@ -127,6 +130,7 @@ export class SquarerSource {
 			if (this.#fits(exponent, slots, allowedBytes)) fitting = slots;
 			else tooMany = slots;
 		}
+
 		return Math.floor(fitting * (this.#options.slotShare ?? 1));
 	}
 
@@ -159,6 +163,7 @@ export class SquarerSource {
 		}
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
+
 		// Fall back on a WebAssembly kernel, because those support every FFT length.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
@@ -204,6 +209,7 @@ export class SquarerSource {
 		const defaultKernel = kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 		const kernel = requestedKernel ?? measuredKernel ?? defaultKernel;
 		const threads = usefulThreads(length, this.#options.threads);
+
 		const measuredShape = shapesFor(length, lanesOf(kernel)).find(
 			(shape) => measured?.kernel === kernel && isSameShape(shape, measured),
 		);
@@ -219,12 +225,14 @@ export class SquarerSource {
 	#create(exponent: number, spec: SquarerSpec): Squarer {
 		const { length, slots, coefficients = 0 } = spec;
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
+
 		const settings = this.#settingsFor(spec);
 		const { kernel, shape } = settings;
 		if (!this.#options.kernels.passesCheck(kernel, shape, coefficients > 0)) {
 			this.#options.onRefused?.(`${kernel} has been disabled: it failed the self-test`);
 			return this.#create(exponent, { length, slots, coefficients });
 		}
+
 		try {
 			return new TransformSquarer({ exponent, ...settings });
 		} catch (error) {

@@ -25,6 +25,7 @@ export class SquaringTimer {
 		this.#budgetMs = budgetMs;
 		this.#totals = totals;
 		squarer.load(3n ** 40n);
+
 		// The first squaring waits for the helper threads, if any, to start, so it is not timed.
 		squarer.square(1);
 		let latestMs = this.#time(1);
@@ -33,6 +34,7 @@ export class SquaringTimer {
 			const squaringsPerMs = Math.ceil(1 / latestMs);
 			latestMs = this.#time(squaringsPerMs);
 		}
+
 		const msPerCall = budgetMs / (2 * RUNS);
 		this.#squaringsPerCall = Math.max(1, Math.floor(msPerCall / latestMs));
 	}
@@ -61,6 +63,7 @@ export class SquaringTimer {
 		const start = performance.now();
 		const cpuBefore = 1_000 * cpuSeconds();
 		this.#squarer.square(squarings);
+
 		const tookMs = performance.now() - start;
 		this.#totals.wallMs += tookMs;
 		this.#totals.cpuMs += 1_000 * cpuSeconds() - cpuBefore;

@@ -43,12 +43,14 @@ export class TransformSquarer extends Transform implements Squarer {
 	read(): bigint {
 		const bytes = this.readBytes();
 		this.#freeTemporaries();
+
 		let residue = 0n;
 		for (let end = bytes.length; end > 0; end -= PIECE_BYTES) {
 			const piece = bytes.subarray(Math.max(0, end - PIECE_BYTES), end);
 			residue = (residue << BigInt(8 * piece.length)) | bytesToBigInt(piece);
 			this.#freeTemporaries();
 		}
+
 		return residue;
 	}
 

@@ -76,6 +76,7 @@ export function preferChosenKernel(
 	{ kernels, refused }: { readonly kernels: readonly KernelName[]; readonly refused: readonly string[] },
 ): TrustedKernels {
 	if (choice === "auto") return new TrustedKernels(kernels, refused);
+
 	const isChosen = (kernel: KernelName) => kernel === choice || (choice === "native" && isNative(kernel));
 	const trusted = new TrustedKernels(
 		[...kernels.filter(isChosen), ...kernels.filter((kernel) => !isChosen(kernel))],
@@ -83,6 +84,7 @@ export function preferChosenKernel(
 	);
 	const { first } = trusted;
 	if (first !== undefined && isChosen(first) && trusted.passesCheck(first)) return trusted;
+
 	const obstacle = choice.startsWith("native") ? whySlow() : undefined;
 	const reasons = obstacle === undefined ? trusted.refused.filter((line) => line.startsWith(choice)) : [obstacle];
 	throw new EngineError([`--kernel ${choice} cannot be used here`, ...reasons].join("; "));

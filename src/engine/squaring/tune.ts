@@ -59,11 +59,13 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const candidates = listCandidates(exponent, options.length ?? lengthFor(exponent, kernels[0]), kernels, threads);
 	const first = candidates.find(isKnown) ?? candidates[0];
 	if (first === undefined) throw new RangeError("no kernel to benchmark");
+
 	const totals = { wallMs: 0, cpuMs: 0 };
 	const open = (candidate: Candidate): Contestant => {
 		const squarer = new TransformSquarer({ exponent, ...candidate });
 		return { ...candidate, squarer, timer: new SquaringTimer(squarer, msPerCandidate, totals) };
 	};
+
 	const hopeless = new Set<KernelName>();
 	const challenge = (leader: Contestant, next: Candidate): Contestant =>
 		hopeless.has(next.kernel) ? leader : keepFaster(leader, open(next), hopeless);
@@ -71,8 +73,10 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { length, points, columnStages, groupColumns } = best.shape;
 	const msPerIteration = best.timer.fastest();
 	best.squarer.close();
+
 	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
 	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
+
 	// A choice is settled, and not measured again, once two undisturbed measurements in a row agree.
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
 }
@@ -86,10 +90,12 @@ function keepFaster(leader: Contestant, rival: Contestant, hopeless: Set<KernelN
 		const ratio = rival.timer.run() / leader.timer.run();
 		if (ratio >= IMPROVEMENT_RATIO) lostRatios.push(ratio);
 	}
+
 	if (lostRatios.length < 2) {
 		leader.squarer.close();
 		return rival;
 	}
+
 	if (rival.kernel !== leader.kernel && Math.min(...lostRatios) > HOPELESS_RATIO) hopeless.add(rival.kernel);
 	rival.squarer.close();
 	return leader;

@@ -48,14 +48,17 @@ export class TuningPolicy {
 	async prepareFor(squarings: number, exponent: number, length: number, pause: Pause): Promise<void> {
 		const kernels = this.#kernelsToMeasure(length);
 		if (kernels.every((kernel) => length >= (MIN_UNTUNED_LENGTH[kernel] ?? Infinity))) return;
+
 		const { plans, threads } = this.#options;
 		const counts = this.#counts.get(length) ?? { squarings: 0, measurements: 0 };
 		this.#counts.set(length, counts);
 		counts.squarings += squarings;
+
 		const affordable = Math.floor(counts.squarings / squaringsPerMeasurement(length));
 		while (counts.measurements < Math.min(affordable, MAX_MEASUREMENTS)) {
 			const known = plans.find(length, threads);
 			if (known?.isSettled === true) return;
+
 			const options = { threads, kernels, length, known };
 			const isLong = exponent > MAX_EXPONENT_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);

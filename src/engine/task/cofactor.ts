@@ -36,6 +36,7 @@ export async function withCofactorVerdict(
 	if (problemWithFactors(exponent, knownFactors) !== undefined) {
 		throw new EngineError(`M${exponent}: its known factors have changed in memory: ${UNRELIABLE}`);
 	}
+
 	// The Gerbicz check covers only the test's squarings, so compute the cofactor's verdict twice, with a longer FFT.
 	const squarer = squarers.different(exponent, transformLength, POWER_SLOTS);
 	const decide = async (): Promise<WithChecksum<ResidueResult>> => {
@@ -44,16 +45,19 @@ export async function withCofactorVerdict(
 		const { prime } = await fermatVerdict({ number, base: 3 }, last.residue, options);
 		return resultWithChecksum({ ...result, knownFactors, isCofactorPrime: prime });
 	};
+
 	try {
 		const first = await decide();
 		const second = await decide();
 		assertIntact(last, "the final residue");
+
 		squarer.assertIntact();
 		const isReliable =
 			first.checksum === second.checksum &&
 			checksumOfResult(result) === result.checksum &&
 			squarer.takeRoundOff() <= ROUND_OFF_LIMIT;
 		if (!isReliable) throw new DamagedStateError("the verdict on the cofactor has changed in memory");
+
 		return second;
 	} finally {
 		squarer.close();

@@ -107,19 +107,24 @@ export class ExponentTest {
 	async findFactor(): Promise<FactoredResult | undefined> {
 		const { exponent, factorFirst = true, triedElsewhere } = this.#order;
 		const { factoring, signal } = this.#context;
+
 		// Once the test itself has begun, a search for factors is no longer worthwhile.
 		if (!factorFirst || !this.#isFullTest || this.#storeFor("")?.exists === true) return undefined;
+
 		const started = now();
 		const found = (factor: bigint) =>
 			({ exponent, prime: false, factor: `${factor}`, seconds: (now() - started) / 1_000 }) as const;
 		if (triedElsewhere !== undefined) await factoring.recordElsewhere(exponent, triedElsewhere);
+
 		const toK = factoring.trialLimit(exponent);
 		const fromK = firstUntriedK(exponent, triedElsewhere);
 		const onTried = (k: number): void => this.#estimate?.update("TF", (k - fromK) / (toK - fromK));
 		const trialFactor = await factoring.trialFactor({ exponent, toK }, signal, onTried);
 		if (trialFactor !== undefined) return found(trialFactor);
+
 		const bounds = await factoring.chooseBounds(exponent, slotsForPMinusOne(exponent, this.#context));
 		if (bounds.b1 === 0) return undefined;
+
 		this.#estimate?.update("P-1", 0);
 		const { searchPMinusOne } = await import("../factoring/p-minus-1.ts");
 		const { factor, transformLength } = await searchPMinusOne(exponent, bounds, {
@@ -130,6 +135,7 @@ export class ExponentTest {
 			await factoring.recordBounds(exponent, bounds);
 			return undefined;
 		}
+
 		await factoring.removeProgress(exponent);
 		return { ...found(factor), transformLength, ...bounds };
 	}
@@ -158,16 +164,19 @@ export class ExponentTest {
 		} = this.#order;
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
+
 		const mark = this.#findAdoptedMark();
 		// Discard a save adopted from another node if no proof can verify it, or if its proof has failed twice. A second
 		// failure, after a repair, means that its stored residues were forged to pass the audit.
 		if (mark !== undefined && (this.#prover === undefined || this.#failedProofs > 1)) return this.#discardAdopted(mark);
+
 		const createSquarer = (needsMargin: boolean) =>
 			squarers.fastest(exponent, {
 				iterations,
 				isChecked: this.#kind === "PRP" && !needsMargin,
 				pause: reportingPause(exponent, "tuning", this.#context),
 			});
+
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
 		const run = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
 		const { last } = run;
@@ -176,19 +185,24 @@ export class ExponentTest {
 			const { withCofactorVerdict } = await import("./cofactor.ts");
 			first = await withCofactorVerdict(run, knownFactors, this.#context);
 		}
+
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
 		const isUnconfirmed = first.prime && !confirm;
+
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.
 		const outcome = result.res64 === first.res64 ? await this.#prover?.prove({ last, result: first }) : undefined;
+
 		// The steps above can take hours, so verify the result again while the saves still exist.
 		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
+
 		// Check again whether the save came from another node, because the disk may have been unreachable the first time.
 		const markAtEnd = mark ?? this.#findAdoptedMark();
 		if (markAtEnd !== undefined) {
 			if (outcome === undefined) return this.#discardAdopted(markAtEnd);
 			await explainIfRefused(rm(markAtEnd, { force: true }));
 		}
+
 		// The final save of a long test or an unconfirmed prime stays on disk, so that its result survives a crash.
 		await explainIfRefused(this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed }));
 		return { ...result, ...(outcome && { proof: outcome }), ...(isUnconfirmed && { isUnconfirmed }) };
@@ -205,13 +219,16 @@ export class ExponentTest {
 		const { saveBeforeAudit } = await import("../proof/residue-audit.ts");
 		const store = this.#storeFor("")!;
 		await store.remove();
+
 		const history = withFailedChecks({ seconds, errors, failedChecks: failedChecks ?? 0, roundOff }, 1);
 		await explainIfRefused(store.write(saveBeforeAudit(exponent, history)));
+
 		if (++this.#failedProofs === MAX_FAILED_PROOFS) {
 			throw new EngineError(
 				`M${exponent}: its result is withheld, because ${MAX_FAILED_PROOFS} proofs of it failed: ${UNRELIABLE}`,
 			);
 		}
+
 		this.#context.onWarning(
 			`M${exponent}: its proof failed (${reason}): the result is withheld until the error is repaired`,
 		);
@@ -235,11 +252,13 @@ export class ExponentTest {
 		onWarning(
 			`M${exponent}: the save from another node could not be verified by a proof, so the test starts from the beginning`,
 		);
+
 		const remove = async (): Promise<void> => {
 			await this.#storeFor("")!.remove();
 			await rm(residueFolder(dataDir!, exponent), { recursive: true, force: true });
 			await rm(mark, { force: true });
 		};
+
 		const refusal = await explainIfRefused(remove());
 		if (refusal !== undefined) throw new EngineError(`M${exponent}: cannot delete that save: ${refusal}`);
 	}
@@ -247,11 +266,13 @@ export class ExponentTest {
 	async #removeFiles({ keepsSaves }: { readonly keepsSaves: boolean }): Promise<void> {
 		const { exponent, factorFirst = true } = this.#order;
 		const { dataDir, factoring } = this.#context;
+
 		// An earlier request may have stored residues for a proof that is no longer wanted.
 		const isPrpWithoutProof = this.#isFullTest && this.#kind === "PRP" && this.#prover === undefined;
 		if (isPrpWithoutProof && dataDir !== null) {
 			await rm(residueFolder(dataDir, exponent), { recursive: true, force: true });
 		}
+
 		if (!keepsSaves) {
 			for (const store of this.#stores) await store.remove();
 		}
@@ -266,6 +287,7 @@ export class ExponentTest {
 		const { exponent } = this.#order;
 		const residues = new Set<string>();
 		let { seconds, errors, failedChecks = 0 } = first;
+
 		for (let attempt = 1; attempt <= MAX_CONFIRMATIONS; attempt++) {
 			const { result } = await this.#run({
 				kind: "LL",
@@ -278,12 +300,14 @@ export class ExponentTest {
 			errors += result.errors;
 			failedChecks += result.failedChecks ?? 0;
 			if (result.prime) return { ...first, errors, failedChecks, seconds };
+
 			errors++;
 			failedChecks++;
 			this.#context.onWarning(`M${exponent}: one run says prime, but another ended with residue ${result.res64}`);
 			if (residues.has(result.res64)) return { ...result, errors, failedChecks, seconds };
 			residues.add(result.res64);
 		}
+
 		throw new EngineError(`M${exponent}: no two of ${MAX_CONFIRMATIONS + 1} runs agree: ${UNRELIABLE}`);
 	}
 
@@ -303,10 +327,12 @@ export class ExponentTest {
 		if (kind === "PRP" && store !== undefined && this.#prover !== undefined) {
 			saved = await this.#prover.recover(saved, store);
 		}
+
 		const iteration = saved?.state.current.iteration ?? 0;
 		const stage = isConfirmation ? "confirmation" : kind;
 		if (saved !== undefined) this.#estimate?.resume(stage, saved.history.seconds);
 		this.#estimate?.update(stage, Math.min(1, iteration / iterations));
+
 		const squarer = await createSquarer(saved?.state.needsMargin === true);
 		const residues = kind === "PRP" ? this.#prover?.residuesFrom(iteration) : undefined;
 		const start = { squarer, iterations, resume: saved?.state };
@@ -316,6 +342,7 @@ export class ExponentTest {
 				: new ProbablePrime({ ...start, residues });
 		const earlier = withFailedChecks(saved?.history ?? { seconds: 0, errors: 0, roundOff: 0 }, this.#uncountedErrors);
 		this.#uncountedErrors = 0;
+
 		const { last, history, transformLength, save } = await runSequence(sequence, {
 			...this.#context,
 			...(residues && { saveBytesPerDay: this.#saveBytesPerDay(residues.power) }),
@@ -391,6 +418,7 @@ function createEstimate(order: TestOrder, kind: TestKind, context: TestContext):
 	const { exponent, factorFirst = true, triedElsewhere } = order;
 	const { factoring, onOverall } = context;
 	if (onOverall === undefined || exponent < MIN_EXPONENT_FOR_ESTIMATE) return undefined;
+
 	const before = factorFirst
 		? factoring.estimateStages(exponent, slotsForPMinusOne(exponent, context), triedElsewhere)
 		: [];

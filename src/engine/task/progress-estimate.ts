@@ -49,11 +49,13 @@ export class ProgressEstimate {
 		if (!this.#expectedSeconds.has(stage)) {
 			this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
 		}
+
 		if (this.#baseline?.stage !== stage) this.#baseline = { stage, done, at: now() };
 		const stages = [...this.#expectedSeconds.keys()];
 		const sum = (names: readonly Stage[]): number =>
 			names.reduce((total, name) => total + this.#expectedSeconds.get(name)!, 0);
 		const before = sum(stages.slice(0, stages.indexOf(stage)));
+
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
 		const seconds = stageSeconds(expected, done - this.#baseline.done, (now() - this.#baseline.at) / 1_000);

@@ -45,6 +45,7 @@ export function fillForLaneWeights(views: TableViews, shape: Shape, sizes: WordS
 function setRowWeight({ rowWeights }: TableViews, shape: Shape, row: number, weight: number): void {
 	const { lanes, rows, points: bands } = shape;
 	const index = rowIndex(shape, row);
+
 	const packed = rowWeights.subarray(rows * WEIGHT_PAIR.length * lanes);
 	for (const [field, value] of [weight, 1 / weight].entries()) {
 		const start = (index * WEIGHT_PAIR.length + field) * lanes;
@@ -63,10 +64,12 @@ function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number
 	const { flags, flagTable } = views;
 	const { lanes, columns, length } = shape;
 	const splitters = flagTable.subarray(firstSplitter(lanes));
+
 	const overflowsAt = (offset: number): number => {
 		const log = sizes.logWeight(offset);
 		return runLogs.reduce((sum, runLog) => sum + Math.floor((runLog + log) / length), 0);
 	};
+
 	const magicAt = (offset: number, lane: number): number =>
 		MAGIC / 2 ** Math.floor((runLogs[lane]! + sizes.logWeight(offset)) / length);
 	let overflows = overflowsAt(0);
@@ -76,6 +79,7 @@ function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number
 		const entry = vectorIndex(shape, row, Math.floor(offset / 2)) * FLAG_BYTES + (offset % 2);
 		flags[entry + FLAGS.overflows] = overflows * lanes;
 		flags[entry + FLAGS.splitter] = splitter;
+
 		if (splitters[splitter * lanes] === 0) {
 			for (let lane = 0; lane < lanes; lane++) {
 				flagTable[overflows * lanes + lane] = magicAt(offset, lane);

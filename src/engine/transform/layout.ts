@@ -86,6 +86,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		end += Math.ceil(bytes / CACHE_LINE_BYTES) * CACHE_LINE_BYTES;
 		return start;
 	};
+
 	const vectorBytes = shape.lanes * DOUBLE_BYTES;
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
@@ -93,6 +94,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	// Round up to an odd number of cache lines, so that slots do not compete for the same cache sets.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
+
 	// The order of the allocate() calls below is the order in memory.
 	return {
 		pitch,

@@ -64,11 +64,13 @@ export class MatrixWords {
 		const doubles = new Float64Array(this.#kernel.memory.buffer, matrix);
 		const doublesPerRow = this.#kernel.fields.pitch / doubles.BYTES_PER_ELEMENT;
 		const doublesPerColumn = 2 * lanes;
+
 		const firstColumn = group * groupColumns;
 		for (const [row, part] of this.#partOfRow.entries()) {
 			for (let lane = 0; lane < lanes; lane++) {
 				const words = residues[independentLanes ? lane : 0];
 				if (words === undefined) continue;
+
 				let realIndex = row * doublesPerRow + firstColumn * doublesPerColumn + lane;
 				let wordIndex = firstWordOf(this.#shape, part, lane) + 2 * firstColumn;
 				for (let column = 0; column < groupColumns; column++) {

@@ -32,6 +32,7 @@ export function polynomialTables(length: number): PolynomialTables {
 		// binOrder() is the order in which the kernel stores the outputs of a stage.
 		angles = angles.flatMap((angle) => binOrder(radix).map((output) => angle + output * nodes));
 	}
+
 	const indexOfAngle = new Map(angles.map((angle, index) => [angle, index]));
 	const mirrors = angles.map((angle) => indexOfAngle.get((length - angle) % length)!);
 	return { roots: Float64Array.from(roots), mirrors };

@@ -16,5 +16,6 @@ export function root(numerator: number, denominator: number): Root {
 	if (quadrant % 4 === 0) return [c, s];
 	if (quadrant % 4 === 1) return [-s, c];
 	if (quadrant % 4 === 2) return [-c, -s];
+
 	return [s, -c];
 }

@@ -114,6 +114,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 			}
 		}
 	}
+
 	return shapes;
 }
 

@@ -41,6 +41,7 @@ export function fillSplitters(flagTable: Float64Array, { lanes }: Shape, { small
  */
 export function flagSplitters(flags: Uint8Array, shape: Shape, sizes: WordSizes): void {
 	const { lanes, rows, columns } = shape;
+
 	// encodeFlags() has multiplied each flag's bit pattern by `lanes`. Undo that, and read the bits as base-3 digits, so
 	// that adding two flags counts the overflows in each lane.
 	const bitsInBase3 = Array.from({ length: 2 ** lanes }, (_, pattern) => Number.parseInt(pattern.toString(2), 3));

@@ -37,6 +37,7 @@ export class StackTuner {
 		const depth = isTrial ? this.#trialCalls % DEPTHS : this.#fastestDepth;
 		const start = now();
 		callBelow(depth * FRAMES_APART, call);
+
 		const ms = now() - start;
 		if (!isTrial) this.#callsUntilTrial--;
 		else if (ms >= MIN_TIMED_MS) this.#record(depth, ms / work);
@@ -46,6 +47,7 @@ export class StackTuner {
 		this.#bestMs[depth] = Math.min(this.#bestMs[depth] ?? ms, ms);
 		this.#trialCalls++;
 		if (this.#trialCalls < CALLS_PER_TRIAL) return;
+
 		this.#fastestDepth = this.#bestMs.indexOf(Math.min(...this.#bestMs));
 		this.#bestMs.fill(Number.POSITIVE_INFINITY);
 		this.#trialCalls = 0;

@@ -76,6 +76,7 @@ export class Team {
 		this.begin(task);
 		runItem(first);
 		takeItems(state, runItem);
+
 		for (let busy = Atomics.load(state, STATE.busy); busy > 0; busy = Atomics.load(state, STATE.busy)) {
 			Atomics.wait(state, STATE.busy, busy);
 		}

@@ -161,6 +161,7 @@ export class Transform {
 		const tables = this.#tablesByLength.get(coefficients) ?? polynomialTables(coefficients);
 		this.#tablesByLength.set(coefficients, tables);
 		this.#doublesAt(this.#layout.polynomialRoots, tables.roots.length).set(tables.roots);
+
 		const entries = Array.from(result, (_, i) => ({
 			first: first[i] ?? NO_SLOT,
 			second: second[i] ?? NO_SLOT,
@@ -168,6 +169,7 @@ export class Transform {
 			mirror: tables.mirrors[i] ?? 0,
 		}));
 		writeProduct(this.#memory, this.#layout.polynomial, entries);
+
 		// The convolution and the carries take about the same time, so each counts as half of the progress.
 		for (const share of this.#runInRounds({ kind: "convolve", coefficients }, CONVOLVE_PARTS)) yield share / 2;
 		for (const share of this.#runInRounds({ kind: "carry" }, coefficients)) yield share / 2;

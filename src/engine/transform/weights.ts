@@ -69,6 +69,7 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 		setOffsetWeights(views, shape, sizesOf(0), 0);
 		return fillForLaneWeights(views, shape, sizesOf(0));
 	}
+
 	for (let lane = 0; lane < shape.lanes; lane++) {
 		const sizes = sizesOf(lane);
 		// If all lanes belong to one residue, they have the same column weights, so write those only once.
@@ -82,8 +83,10 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 		}
 		if (views.wordSplitters.length > 0) fillWordSplitters(views.wordSplitters, shape, sizes, lane);
 	}
+
 	fillFlagTable(views, shape, sizesOf(0));
 	encodeFlags(views.flags, shape.lanes);
+
 	if (!shape.independentLanes && !hasWordWeights) {
 		fillSplitters(views.flagTable, shape, sizesOf(0));
 		flagSplitters(views.flags, shape, sizesOf(0));

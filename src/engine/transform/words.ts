@@ -28,22 +28,26 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
 	const words = new Int32Array(length);
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
+
 	let surplus = 0;
 	let bitIndex = 0;
 	let carry = 0;
 	for (let word = 0; word < length; word++) {
 		// All remaining words are zero.
 		if (carry === 0 && bitIndex >= 8 * usedBytes) break;
+
 		surplus -= remainder;
 		let bits = smallBits;
 		if (surplus < 0) {
 			surplus += length;
 			bits++;
 		}
+
 		const start = bitIndex >> 3;
 		const low = view.getUint32(start, true);
 		const shift = bitIndex & 7;
 		const base = POWERS[bits] as number;
+
 		// A word of more than 25 bits may reach into a fifth byte.
 		let digit: number;
 		if (bits + shift <= 32) digit = ((low >>> shift) & (base - 1)) >>> 0;
@@ -53,6 +57,7 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
 		words[word] = digit - carry * base;
 		bitIndex += bits;
 	}
+
 	words[0] = (words[0] ?? 0) + carry;
 	return words;
 }
@@ -81,6 +86,7 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
 	let surplus = 0;
+
 	// An accumulator for bits that were read from `words` but not yet written to `units`. It spans `pendingBits` bit
 	// positions, but because of carries its value may be negative or exceed 2^pendingBits.
 	let pending = 0;
@@ -90,10 +96,12 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 		pending += (words[word] as number) * (POWERS[pendingBits] as number);
 		surplus -= remainder;
 		pendingBits += smallBits;
+
 		if (surplus < 0) {
 			surplus += length;
 			pendingBits++;
 		}
+
 		while (pendingBits >= UNIT_BITS) {
 			const rest = Math.floor(pending / UNIT_BASE);
 			units[unitCount] = pending - rest * UNIT_BASE;
@@ -102,10 +110,12 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 			pendingBits -= UNIT_BITS;
 		}
 	}
+
 	const topLimit = POWERS[pendingBits] as number;
 	let carry = Math.floor(pending / topLimit);
 	units[unitCount] = pending - carry * topLimit;
 	while (carry !== 0) carry = wrapCarry(units.subarray(0, unitCount + 1), topLimit, carry);
+
 	const bytes = new Uint8Array(units.buffer, 0, Math.ceil(exponent / 8));
 	return isAllOnes(bytes, exponent) ? bytes.fill(0) : bytes;
 }
@@ -123,5 +133,6 @@ function wrapCarry(units: Uint16Array, topLimit: number, carryIn: number): numbe
 		carry = Math.floor(sum / base);
 		units[i] = sum - carry * base;
 	}
+
 	return carry;
 }

@@ -73,14 +73,17 @@ export class KnownStore {
 	 */
 	constructor(dataDir: string) {
 		this.#path = pathIn(dataDir);
+
 		let opened: DatabaseSync | undefined;
 		try {
 			this.#database = opened = openSqlite(this.#path, { timeout: BUSY_TIMEOUT_MS });
 			this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
+
 			const [version] = query<[number]>(this.#database, "PRAGMA user_version")[0]!;
 			if (version > VERSION) {
 				throw new StorageError("newer", `${this.#path} was created by a later version of gimps-node`);
 			}
+
 			if (version === 0) this.#database.exec(`BEGIN IMMEDIATE; ${SCHEMA}; COMMIT`);
 			this.#inode = inodeOf(this.#path);
 			this.#reported = this.#database.prepare("SELECT bits, b1, b2, ll, prp FROM known WHERE exponent = ?");

@@ -40,6 +40,7 @@ export interface ListFile {
 export async function* listsIn(path: string): AsyncGenerator<ListFile> {
 	const isStandardInput = path === STANDARD_INPUT;
 	const name = excerpt(path, 1_000);
+
 	const source: Readable = isStandardInput ? process.stdin : createReadStream(path);
 	try {
 		const { start, bytes } = await peek(source);
@@ -63,10 +64,12 @@ async function peek(source: Readable): Promise<{ readonly start: string; readonl
 		if (done === true) break;
 		head = Buffer.concat([head, value]);
 	}
+
 	async function* bytes(): AsyncGenerator<Uint8Array> {
 		yield head;
 		yield* chunks;
 	}
+
 	return { start: head.toString("hex", 0, SIGNATURE_BYTES), bytes: bytes() };
 }
 
@@ -84,7 +87,9 @@ async function* decompressed(
 		// module without named exports.
 		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
 		yield* new XzReadableStream(ReadableStream.from(bytes));
-	} else yield* bytes;
+	} else {
+		yield* bytes;
+	}
 }
 
 async function* zipEntries(path: string, archiveName: string): AsyncGenerator<ListFile> {
@@ -147,5 +152,6 @@ async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 	} catch (error) {
 		throw unreadable(name, error);
 	}
+
 	if (rest !== "") yield rest.replace(/\r$/, "");
 }

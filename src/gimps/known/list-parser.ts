@@ -84,6 +84,7 @@ export class ListParser {
 		const delimiter = this.#delimiter ?? delimiterOf(line.trim());
 		// Split the untrimmed line: in a tab-separated table, a leading tab means that the first cell is empty.
 		const cells = splitCells(line, delimiter);
+
 		// Look for a section heading in the first two non-empty cells. A spreadsheet pads a heading with empty cells, and
 		// splits "1,234 Bad LL test results" at its comma.
 		const heading = cells
@@ -98,6 +99,7 @@ export class ListParser {
 			this.#section = heading;
 			return null;
 		}
+
 		const names = cells.map((text) => text.toLowerCase().replaceAll(/[^a-z0-9]/g, ""));
 		if (names.includes("exponent") && names.some((name) => Object.hasOwn(ROW_PARSERS, name))) {
 			const indent = cells.findIndex(Boolean);
@@ -106,9 +108,11 @@ export class ListParser {
 			this.#delimiter = delimiter;
 			return null;
 		}
+
 		const columns = this.#columns;
 		const hasTwoCells = row.findLastIndex(Boolean) === 1;
 		if (exponent === null || (columns === DEFAULT_COLUMNS && !hasTwoCells)) return "not understood";
+
 		const kind = Object.keys(ROW_PARSERS).find((name) => columns.has(name))!;
 		return this.#whySkipped(exponent) ?? ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
@@ -167,6 +171,7 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
 function factorFact(exponent: number, text: string): ParsedRow {
 	const digits = digitsOf(text);
 	if (!/^\d{1,100}$/.test(digits)) return "not understood";
+
 	const p = BigInt(exponent);
 	const number = BigInt(digits);
 	const factor = [2n * number * p + 1n, number].find(
@@ -195,22 +200,28 @@ function parseResultLine(text: string, whySkipped: (exponent: number) => SkipRea
 	} catch {
 		return "not understood";
 	}
+
 	const field = (name: string): string => fields.get(name) ?? "";
 	const number = (name: string): number => wholeNumber(field(name)) ?? 0;
 	const exponent = parseExponent(field("exponent"));
 	if (exponent === null) return "not understood";
+
 	const reason = whySkipped(exponent);
 	if (reason !== undefined) return reason;
+
 	const [factor] = /\d+/.exec(field("factors")) ?? [];
 	const [status, worktype] = [field("status"), field("worktype")];
 	if (status === "F" && factor !== undefined) return factorFact(exponent, factor);
+
 	if (status === "NF" && field("rangecomplete") !== "false") {
 		if (worktype === "TF") return { exponent, bits: number("bithi"), b1: 0, b2: 0 };
 		// Check the work type, because ECM and P+1 results also have b1 and b2 fields, which are not P-1 bounds.
 		if (["P-1", "PM1"].includes(worktype)) return { exponent, bits: 0, b1: number("b1"), b2: number("b2") };
 	}
+
 	if (fields.has("known-factors")) return "unsupported result type";
 	if (status !== "C") return status === "P" ? "reported as prime" : "unsupported result type";
+
 	const isPrp = worktype.startsWith("PRP");
 	const isComparable = !isPrp || (worktype === "PRP-3" && field("residue-type") === "1");
 	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? findResidue([field("res64")]) : undefined);
@@ -251,12 +262,14 @@ function delimiterOf(line: string): string {
 /** Splits a CSV line into cells. A quoted cell may contain the delimiter, and "" in it stands for a quotation mark. */
 function splitCells(line: string, delimiter: string): readonly string[] {
 	if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
+
 	const cells: string[] = [];
 	for (let start = 0; start <= line.length;) {
 		const endAfter = (index: number): number => {
 			const found = line.indexOf(delimiter, index);
 			return found < 0 ? line.length : found;
 		};
+
 		const plain = line.slice(start, endAfter(start)).trim();
 		const opening = plain.startsWith('"') ? line.indexOf('"', start) : -1;
 		const closing = opening < 0 ? -1 : closingQuote(line, opening);
@@ -270,6 +283,7 @@ function splitCells(line: string, delimiter: string): readonly string[] {
 		);
 		start = endAfter(Math.max(start, closing)) + 1;
 	}
+
 	return cells;
 }
 

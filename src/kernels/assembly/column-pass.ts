@@ -91,6 +91,7 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 	const carries = g_carries + segment * g_rows * VECTOR_BYTES;
 	const firstGroup = firstGroupOf(segment);
 	const endGroup = firstGroupOf(segment + 1);
+
 	for (let group: i32 = firstGroup; group < endGroup; group++) {
 		const start = groupAddress(group);
 		const pitch = g_pitch;
@@ -137,6 +138,7 @@ export function finishSegment(segment: i32): void {
 		carries = g_carries + g_segments * bytesPerSegment;
 		wrapCarries(g_carries + (g_segments - 1) * bytesPerSegment, carries);
 	}
+
 	const group = firstGroupOf(segment);
 	const start = groupAddress(group);
 	resumeColumns(start, 1, g_pitch, bytesPerBand(), carries, columnWeightsOf(group), flagsOf(group), flagBytesPerRow());

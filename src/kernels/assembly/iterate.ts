@@ -42,6 +42,7 @@ export function runPass(pass: i32): void {
 export function iterateTogether(count: i32, operation: i32): void {
 	const batchSize: i32 = max(1, g_pairCount / (g_threads * BATCHES_PER_THREAD));
 	const batches = roundUpToThreads((g_pairCount + batchSize - 1) / batchSize);
+
 	const segments = roundUpToThreads(g_segments);
 	for (let i: i32 = 0; i < count; i++) {
 		locateTwo(operation);
@@ -60,8 +61,9 @@ function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 	while (ticket <= batches) {
 		// The next ticket is taken early, so that its rows can be prefetched.
 		const nextTicket = takeTicket();
-		if (ticket == 0) processSpecialRows(operation);
-		else {
+		if (ticket == 0) {
+			processSpecialRows(operation);
+		} else {
 			const first = itemOfTicket(ticket - 1, batches) * batchSize;
 			const end = min(g_pairCount, first + batchSize);
 			let nextFirst = first;
@@ -70,6 +72,7 @@ function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 		}
 		ticket = nextTicket;
 	}
+
 	endPhase(batches + 1);
 }
 
@@ -82,6 +85,7 @@ function shareColumnPass(carryKind: i32, segments: i32): void {
 		const segment = itemOfTicket(ticket, segments);
 		if (segment < g_segments) turnSegment(segment, carryKind);
 	}
+
 	endPhase(segments);
 	for (let ticket = takeTicket(); ticket < segments; ticket = takeTicket()) {
 		const segment = itemOfTicket(ticket, segments);

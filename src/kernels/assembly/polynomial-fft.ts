@@ -18,6 +18,7 @@ export function transformPolynomial(area: usize, count: i32, firstRadix: i32, li
 	let twiddles: usize = g_polynomialRoots;
 	forwardPolynomialStage(firstRadix, area, lines, lineBytes, width, twiddles);
 	twiddles += (firstRadix - 1) * ROOT_BYTES;
+
 	while (lines > 1) {
 		if (PROCESSOR.hasRadix16 && lines == 16) {
 			// One radix-16 stage replaces the last two radix-4 stages.
@@ -25,6 +26,7 @@ export function transformPolynomial(area: usize, count: i32, firstRadix: i32, li
 			columnForwardStage16(area, nodes, lineBytes, width, twiddles, lastTwiddles);
 			return;
 		}
+
 		lines = lines >> 2;
 		columnForwardStage4(area, nodes, lines, lineBytes, width, twiddles);
 		twiddles += nodes * TWIDDLES_BYTES;
@@ -52,6 +54,7 @@ export function inverseTransformPolynomial(
 		lines = 16;
 		nodes = nodes >> 4;
 	}
+
 	while (nodes >= firstRadix) {
 		twiddles -= nodes * TWIDDLES_BYTES;
 		columnInverseStage4(area, nodes, lines, lineBytes, width, twiddles);

@@ -47,10 +47,12 @@ export function convolve(count: i32, firstRadix: i32, part: i32): void {
 	while (pieceBytes > POLYNOMIAL_PIECE_BYTES && PIECES_PER_COEFFICIENT * count * pieceBytes > POLYNOMIAL_CACHE_BYTES) {
 		pieceBytes = pieceBytes >> 1;
 	}
+
 	const end: i32 = ((part + 1) * g_pairCount) / CONVOLVE_PARTS;
 	for (let pair: i32 = (part * g_pairCount) / CONVOLVE_PARTS; pair < end; pair++) {
 		convolveRowPair(pair, count, firstRadix, pieceBytes);
 	}
+
 	if (part == 0) {
 		for (let special: i32 = 0; special < g_specialRows; special++) convolveSpecialRow(special, count, firstRadix);
 	}
@@ -61,15 +63,18 @@ function convolveRowPair(pair: i32, count: i32, firstRadix: i32, pieceBytes: usi
 	const mirrorRow = mirrorOfPair(pair);
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
 	const lineBytes: usize = 2 * pieceBytes;
+
 	// The work areas of the two factors. The product replaces the first.
 	const first: usize = g_polynomialArea;
 	const second: usize = first + count * lineBytes;
 	const weights: usize = g_scratch;
 	computeWeights(weights, g_columns >> 2, g_rowRoots, lastTwiddlesOf(row));
+
 	for (let start: usize = 0; start < rowBytes; start += pieceBytes) {
 		const piece: usize = row * g_pitch + start;
 		const mirrorPiece: usize = mirrorRow * g_pitch + rowBytes - start - pieceBytes;
 		loadPoints(g_polynomial + FIRST_SLOTS, piece, mirrorPiece, pieceBytes, first, lineBytes, count);
+
 		transformPolynomial(first, count, firstRadix, lineBytes, lineBytes);
 		loadPoints(g_polynomial + SECOND_SLOTS, piece, mirrorPiece, pieceBytes, second, lineBytes, count);
 		transformPolynomial(second, count, firstRadix, lineBytes, lineBytes);
@@ -87,19 +92,23 @@ export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): v
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
 	const halfBytes: usize = rowBytes >> 1;
 	const strip: usize = min(rowBytes, NARROW_GROUP_BYTES);
+
 	const lineBytes: usize = g_pitch;
 	const left: usize = specialRow(special) * g_pitch;
 	const right: usize = left + halfBytes;
 	const first: usize = g_polynomialArea;
 	const second: usize = first + count * lineBytes;
 	loadPoints(g_polynomial + FIRST_SLOTS, left, right, halfBytes, first, lineBytes, count);
+
 	for (let at: usize = 0; at < rowBytes; at += strip) {
 		transformPolynomial(first + at, count, firstRadix, lineBytes, strip);
 	}
+
 	loadPoints(g_polynomial + SECOND_SLOTS, left, right, halfBytes, second, lineBytes, count);
 	for (let at: usize = 0; at < rowBytes; at += strip) {
 		transformPolynomial(second + at, count, firstRadix, lineBytes, strip);
 	}
+
 	multiplySpecialAreas(special, first, second, count);
 	for (let at: usize = 0; at < rowBytes; at += strip) {
 		inverseTransformPolynomial(first + at, count, firstRadix, lineBytes, strip);
@@ -115,6 +124,7 @@ function multiplySpecialAreas(special: i32, first: usize, second: usize, count: 
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
 	const lineBytes: usize = g_pitch;
 	const weights: usize = g_specialWeights + special * rowBytes;
+
 	const firstMirrorsOfA: usize = second + count * lineBytes;
 	const secondMirrorsOfA = firstMirrorsOfA + rowBytes;
 	const firstMirrorsOfB = secondMirrorsOfA + rowBytes;
@@ -122,6 +132,7 @@ function multiplySpecialAreas(special: i32, first: usize, second: usize, count: 
 	for (let a: i32 = 0; a < count; a++) {
 		const b = load<i32>(g_polynomial + a * POLYNOMIAL.entryBytes, MIRROR_LINES);
 		if (b < a) continue;
+
 		gatherMirror(first + b * lineBytes, special, firstMirrorsOfA);
 		gatherMirror(second + b * lineBytes, special, secondMirrorsOfA);
 		gatherMirror(first + a * lineBytes, special, firstMirrorsOfB);

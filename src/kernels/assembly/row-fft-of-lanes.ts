@@ -11,7 +11,9 @@ export function forwardRow(data: usize, row: i32, stages: i32, _isMirror: i32, _
 			const children = 4 * nodes;
 			rowForwardStage16(data, nodes, wholeTwiddlesOf(row, nodes), wholeTwiddlesOf(row, children));
 			stage++;
-		} else rowForwardStage(data, nodes, quarterBytesIn(stage), wholeTwiddlesOf(row, nodes), 0);
+		} else {
+			rowForwardStage(data, nodes, quarterBytesIn(stage), wholeTwiddlesOf(row, nodes), 0);
+		}
 	}
 }
 
@@ -22,7 +24,9 @@ export function inverseRow(data: usize, row: i32, stages: i32, _isMirror: i32, _
 			const parents = nodes >> 2;
 			rowInverseStage16(data, parents, wholeTwiddlesOf(row, parents), wholeTwiddlesOf(row, nodes));
 			stage--;
-		} else rowInverseStage(data, nodes, quarterBytesIn(stage), wholeTwiddlesOf(row, nodes), 0);
+		} else {
+			rowInverseStage(data, nodes, quarterBytesIn(stage), wholeTwiddlesOf(row, nodes), 0);
+		}
 	}
 }
 

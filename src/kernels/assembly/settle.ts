@@ -25,12 +25,14 @@ export function settle(multiplies: i32): void {
 		const row = specialRow(special);
 		inverseRow(rowAddress(row), row, g_rowStages, PLAIN_ROW, rowAddress(row));
 	}
+
 	// multiplyStoredRows() includes the first stage of the inverse FFT.
 	const stages: i32 = multiplies != 0 ? g_rowStages - 1 : g_rowStages;
 	for (let pair: i32 = 0; pair < g_pairCount; pair++) {
 		const row = rowOfPair(pair);
 		const mirror = mirrorOfPair(pair);
 		if (multiplies != 0) multiplyStoredRows(row, mirror);
+
 		// The rows of the next pair are prefetched.
 		const nextPair = pairAfter(pair);
 		const nextRow = rowOfPair(nextPair);
@@ -38,6 +40,7 @@ export function settle(multiplies: i32): void {
 		inverseRow(rowAddress(row), row, stages, PLAIN_ROW, rowAddress(nextRow));
 		inverseRow(rowAddress(mirror), mirror, stages, MIRROR_ROW, rowAddress(nextMirror));
 	}
+
 	// As in a plain squaring, the column pass neither subtracts 2 nor multiplies by 3.
 	locateTwo(OPERATION.square);
 	columnPass(prepareCarry(OPERATION.square, 0));
@@ -48,6 +51,7 @@ function multiplyStoredRows(row: i32, mirror: i32): void {
 	const slotB = load<i32>(g_polynomial, POLYNOMIAL.entries + POLYNOMIAL.second);
 	const a = slotAddress(slotA);
 	const b = slotAddress(slotB);
+
 	// The row is read from its start, and the mirror row backwards from its end.
 	const start: usize = row * g_pitch;
 	const end: usize = mirror * g_pitch + g_columns * COMPLEX_BYTES;

@@ -44,9 +44,11 @@ function squareRowsOfSixteen(): void {
 		const data = rowAddress(row);
 		const laneRoots = laneRootsOf(row);
 		const twiddles = rowTwiddlesOf(row);
+
 		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		mixLanes(data, COLUMNS, laneRoots, data);
 		forwardOuterStage(data, twiddles);
+
 		// Row 0 needs its own code, because its conjugate points are in an irregular order. In the other special row, the
 		// second half mirrors the first.
 		if (special == 0) squareFirstRow(data, g_scratch, twiddles);
@@ -54,6 +56,7 @@ function squareRowsOfSixteen(): void {
 		inverseOuterStage(data, twiddles);
 		unmixLanes(data, COLUMNS, laneRoots, data);
 	}
+
 	for (let pair: i32 = 0; pair < g_pairCount; pair++) {
 		const row = rowOfPair(pair);
 		const mirror = mirrorOfPair(pair);

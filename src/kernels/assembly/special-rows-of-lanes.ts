@@ -28,12 +28,14 @@ import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, TWIDDLES_BYTES } from "./target.t
 export function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * COMPLEX_BYTES;
 	const nodes = g_columns >> 2;
+
 	const earlierStages = g_rowStages - 1;
 	for (let special: i32 = 0; special < g_specialRows; special++) {
 		const row = specialRow(special);
 		const twiddles = wholeTwiddlesOf(row, nodes);
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
+
 		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
@@ -49,6 +51,7 @@ function processOctaves(operation: i32, data: usize, factor: usize, twiddles: us
 	const firstFactor = multiplierRow(0, operation, g_scratch);
 	if (isSquaring(operation)) squareFirstNode(data, 0);
 	else multiplyFirstNode(data, firstFactor);
+
 	for (let node: i32 = 1; node < g_columns >> 2; node *= 2) {
 		const start: usize = node * NODE_BYTES;
 		const end: usize = 2 * start;

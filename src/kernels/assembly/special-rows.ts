@@ -25,14 +25,18 @@ export function processSpecialRows(operation: i32): void {
 			squareHalves();
 			continue;
 		}
+
 		const row = specialRow(special);
 		const data = rowAddress(row);
 		const weights = g_specialWeights + special * rowBytes;
+
 		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		forwardRow(data, row, g_rowStages, PLAIN_ROW, data);
 		gatherMirror(data, special, g_scratch);
-		if (isSquaring(operation)) specialSquare(data, g_scratch, 0, 0, weights);
-		else {
+
+		if (isSquaring(operation)) {
+			specialSquare(data, g_scratch, 0, 0, weights);
+		} else {
 			const factor = multiplierRow(row, operation, g_scratch + 2 * rowBytes);
 			gatherMirror(factor, special, g_scratch + rowBytes);
 			specialMultiply(data, g_scratch, factor, g_scratch + rowBytes, weights);
@@ -45,12 +49,15 @@ export function processSpecialRows(operation: i32): void {
 function squareHalves(): void {
 	const row = g_secondSpecialRow;
 	const data = rowAddress(row);
+
 	// rowSquareWithin() includes the last stage of the FFT, and its inverse.
 	const stages = g_rowStages - 1;
 	const lastTwiddles = rowTwiddlesOf(row) + stages * ROW_TWIDDLES_BYTES;
+
 	// The number of four-vector sub-FFTs in half a row.
 	const nodes = g_columns / 8;
 	forwardRow(data, row, stages, PLAIN_ROW, data);
+
 	// rowSquareWithin() works inwards from both ends of the row. The zeros mean no second factor and no prefetch offset.
 	rowSquareWithin(data, data + g_columns * COMPLEX_BYTES, 0, 0, nodes, g_rowRoots, lastTwiddles, 0);
 	inverseRow(data, row, stages, PLAIN_ROW, data);

@@ -64,6 +64,7 @@ function specialRowsPhase(phase: i32): void {
 function pairPhase(phase: i32, pair: i32): void {
 	const row = rowOfPair(pair);
 	const mirror = mirrorOfPair(pair);
+
 	const data = rowAddress(row);
 	const mirrorData = rowAddress(mirror);
 	const nextPair = pairAfter(pair);
@@ -87,11 +88,13 @@ function sumRowPair(row: i32, mirror: i32, nextRow: i32, nextMirror: i32): void 
 	// Compute the weights for the pointwise products into g_scratch, from the twiddle factors of the last stage of the
 	// row's FFT.
 	computeWeights(g_scratch, g_columns >> 2, g_rowRoots, rowTwiddlesOf(row) + (g_rowStages - 1) * ROW_TWIDDLES_BYTES);
+
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
 	const bytes: usize = min(rowBytes, PIECE_BYTES);
 	for (let offset: usize = 0; offset < rowBytes; offset += bytes) {
 		const piece: usize = g_slots + row * g_pitch + offset;
 		const mirrorEnd: usize = g_slots + mirror * g_pitch + rowBytes - offset;
+
 		// Prefetch the next piece of both rows or, at the end of the rows, the first pieces of the next pair.
 		let nextPiece = piece + bytes;
 		let nextMirrorEnd = mirrorEnd - bytes;

@@ -47,6 +47,7 @@ export function endPhase(items: i32): void {
 		atomic.notify(generation, ALL_WAITERS);
 		return;
 	}
+
 	for (let spin = 0; spin < MAX_SPINS; spin++) {
 		if (atomic.load<i32>(generation) != current) return;
 	}

@@ -37,6 +37,7 @@ export class Addresses {
 	/** Returns an operand for pointer + offset, which is valid for the next instruction only. */
 	of(pointer: Expression, offset: number): Address {
 		if (pointer.kind === "variable") return { base: this.#registerOf(pointer.name), displacement: offset };
+
 		if (pointer.kind === "operation" && pointer.operator === "+") {
 			const [left, right] = pointer.parts;
 			if (right.kind === "number") return this.of(left, offset + right.value);
@@ -46,6 +47,7 @@ export class Addresses {
 				return { base: this.#registerOf(left.name), index, scale, displacement: offset };
 			}
 		}
+
 		this.#computeInRax(pointer);
 		this.forget();
 		return { base: rax, displacement: offset };
@@ -63,11 +65,13 @@ export class Addresses {
 	#registerOf(variable: string): Register {
 		const location = this.#frame.variable(variable);
 		if (isRegister(location)) return location;
+
 		let register = this.#loaded.get(variable);
 		if (register === undefined) {
 			register = SCRATCH_REGISTERS[this.#loaded.size] ?? evictOldest(this.#loaded);
 			this.#asm.mov(register, location);
 		}
+
 		// Reinserting the entry marks it as the most recently used.
 		this.#loaded.delete(variable);
 		this.#loaded.set(variable, register);

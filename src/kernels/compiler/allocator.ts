@@ -34,6 +34,7 @@ export class Allocator {
 		this.#scalars = scalars;
 		this.#uses = new BlockUses(steps);
 		this.#freeRegisters = [...storage.registers];
+
 		for (const [name, home] of storage.homes) {
 			if (!isRegister(home)) this.#recordInMemory(name, home);
 		}
@@ -82,6 +83,7 @@ export class Allocator {
 	toMaskRegister(name: string): number {
 		const known = this.homeRegister(name) ?? this.#inMaskRegisters.get(name);
 		if (known !== undefined) return known;
+
 		const register = this.#storage.masks[this.#inMaskRegisters.size] ?? evictOldest(this.#inMaskRegisters);
 		this.#asm.loadMask(register, this.#scalars.memory(this.#locationOf(name)));
 		this.#inMaskRegisters.set(name, register);
@@ -94,9 +96,11 @@ export class Allocator {
 	define(name: string, register: number): void {
 		const home = this.#storage.homes.get(name);
 		if (register === home) return;
+
 		this.free(name);
 		if (isRegister(home)) this.#asm.moveVector(home, register);
 		else if (home !== undefined) this.#spill(name, register, home);
+
 		const keepsRegister = !isRegister(home) && this.#isReadLater(name);
 		if (keepsRegister) this.#inRegisters.set(name, register);
 		else this.#freeRegisters.push(register);
@@ -113,6 +117,7 @@ export class Allocator {
 			this.#recordInMemory(target, locationOf(load), until);
 			if (!this.#uses.isReadAfter(target, until)) return;
 		}
+
 		const register = this.homeRegister(target) ?? this.allocateRegister();
 		this.#load(register, locationOf(load));
 		this.define(target, register);
@@ -170,6 +175,7 @@ export class Allocator {
 			const distance = this.#needsSpill(name) ? steps : steps * this.#asm.vectors.noSpillBonus;
 			if (furthest === undefined || distance > furthest.distance) furthest = { name, distance };
 		}
+
 		if (furthest === undefined) throw new RangeError("more operands than registers");
 		return furthest.name;
 	}

@@ -86,6 +86,7 @@ export class Assembler {
 	/** Appends an instruction with its operands in Intel's order, the target first. */
 	emit(code: Code, operands: readonly (Operand | Constant)[] = [], options: VectorOptions = {}): void {
 		const { broadcast = false, mask = ALL_LANES } = options;
+
 		// iced-x86 has a function for each combination of operands, such as createRegMem().
 		const kinds = operands.map(kindOf);
 		const args = operands.map((operand) => {
@@ -94,6 +95,7 @@ export class Assembler {
 		});
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
 		if (mask !== ALL_LANES) instruction.opMask = MASK_REGISTERS[mask]!;
+
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
 		// A label's displacement normally ends the instruction, but a shuffle has a one-byte immediate after it.
 		this.#append(instruction, to, kinds.at(-1) === "I32" ? 1 : 0);
@@ -190,6 +192,7 @@ export class Assembler {
 		const { broadcast = false, mask = ALL_LANES } = options;
 		if (broadcast && !this.vectors.hasBroadcastOperands) throw new RangeError("AVX2 has no broadcast operands");
 		if (mask !== ALL_LANES && !this.vectors.hasMasks) throw new RangeError("AVX2 has no masks");
+
 		const { code, selector } = instructionFor(operation, this.vectors);
 		const operands = [
 			this.#register(target),

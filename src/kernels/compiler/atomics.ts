@@ -46,18 +46,22 @@ const SYSTEM_CALLS: Readonly<Record<string, SystemCall>> = {
 export function emitAtomic(asm: Assembler, name: string, value: Operand | Constant): void {
 	asm.mov(ADDRESS, rax);
 	asm.mov(VALUE, value);
+
 	if (name === "atomic.add") {
 		asm.data([LOCK_PREFIX]);
 		return asm.emit(Code.Xadd_rm64_r64, [{ base: ADDRESS, displacement: 0 }, VALUE]);
 	}
+
 	const call = SYSTEM_CALLS[name];
 	if (call === undefined) throw new SyntaxError(`no function ${name}`);
+
 	const onLinux = new Label();
 	const end = new Label();
 	for (const register of OVERWRITTEN) asm.push(register);
 	asm.mov(r10, globalAddress(call.windowsFunction));
 	asm.arithmetic("cmp", r10, { value: 0 });
 	asm.jumpIf("==", onLinux);
+
 	emitWindowsCall(asm, r10);
 	asm.jump(end);
 	asm.bind(onLinux);

@@ -36,6 +36,7 @@ export function basicBlocksOf(statements: Body): readonly BasicBlock[] {
 		blocks.push({ steps, end: statement });
 		steps = [];
 	}
+
 	return [...blocks, { steps }];
 }
 
@@ -103,6 +104,7 @@ export class BlockUses {
 		const isMask = load.kind === "mask";
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
+
 		// The load of a mask or a broadcast double may move past stores, because kernels never overwrite such a value while
 		// they still need it.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);

@@ -38,12 +38,14 @@ export class Frame {
 		this.#globals = globals;
 		this.#savedRegisters = VARIABLE_REGISTERS.slice(0, variables.length);
 		this.#savedBytes = (this.#savedRegisters.length + 1) * WORD_BYTES;
+
 		let offset = maxArguments * WORD_BYTES;
 		for (const [i, name] of variables.entries()) {
 			const register = VARIABLE_REGISTERS[i];
 			this.#variables.set(name, register ?? onStack(offset));
 			if (register === undefined) offset += WORD_BYTES;
 		}
+
 		this.#temporariesOffset = offset;
 		this.#spillSlotsOffset = this.#alignedForVectors(offset + MAX_TEMPORARIES * WORD_BYTES);
 	}
@@ -75,9 +77,11 @@ export class Frame {
 	emitPrologue({ parameters }: FunctionNode, frameBytes: number): void {
 		const asm = this.#asm;
 		for (const register of this.#savedRegisters) asm.push(register);
+
 		// Touch each page of the frame in order, because Windows grows the stack by only one guard page at a time.
 		for (let depth = STACK_PAGE_BYTES; depth <= frameBytes; depth += STACK_PAGE_BYTES) asm.mov(rax, onStack(-depth));
 		asm.arithmetic("sub", rsp, { value: frameBytes });
+
 		for (const [i, { name }] of parameters.entries()) {
 			const argument = onStack(frameBytes + this.#savedBytes + i * WORD_BYTES);
 			const variable = this.#variables.get(name);

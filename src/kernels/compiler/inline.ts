@@ -58,6 +58,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 				return [{ ...statement, bodies: [rewriteBody(first, substitutions), rewriteBody(second, substitutions)] }];
 			}
 			if (statement.kind !== "set") return [statement];
+
 			const renamed = substitutions.get(statement.name);
 			return [renamed?.kind === "variable" ? { ...statement, name: renamed.name } : statement];
 		});
@@ -67,11 +68,13 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		if (original.kind === "variable") return substitutions.get(original.name) ?? original;
 		const value = mapParts(original, (part) => rewriteExpression(part, substitutions));
 		if (value.kind !== "call") return value;
+
 		const callee = calleeOf(value);
 		const result = callee && onlyResultOf(callee);
 		if (callee !== undefined && result !== undefined && value.parts.every(isStable)) {
 			return rewriteExpression(result, argumentsByName(callee, value));
 		}
+
 		stillCalled.add(value.name);
 		return value;
 	}
@@ -83,6 +86,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 			stillCalled.add(call.name);
 			return [{ kind: "call", parts: [call] }];
 		}
+
 		suffix++;
 		const substitutions = argumentsByName(callee, call);
 		const assigned = flatten(callee.body).flatMap((statement) => (statement.kind === "set" ? [statement.name] : []));
@@ -95,6 +99,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 			ownVariables.add(parameter);
 			copies.push({ kind: "set", name: `${parameter}_${suffix}`, parts: [argument] });
 		}
+
 		for (const name of ownVariables) substitutions.set(name, { kind: "variable", name: `${name}_${suffix}` });
 		return [...copies, ...rewriteBody(callee.body, substitutions)];
 	}

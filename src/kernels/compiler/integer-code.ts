@@ -99,6 +99,7 @@ export class IntegerCode {
 	ifElse(condition: Expression, emitYes: () => void, emitNo: () => void): void {
 		const otherwise = new Label();
 		const end = new Label();
+
 		this.jumpUnless(condition, otherwise);
 		emitYes();
 		this.#asm.jump(end);
@@ -154,6 +155,7 @@ export class IntegerCode {
 	#withSource(value: Expression, use: (source: Source) => void): void {
 		const direct = this.#directSource(value);
 		if (direct !== undefined) return use(direct);
+
 		const temporary = this.#frame.temporary(this.#temporariesInUse);
 		this.evaluate(value);
 		this.#asm.store(temporary, rax);
@@ -222,6 +224,7 @@ function divideByRcx(asm: Assembler): void {
 	asm.emit(Code.Or_r64_rm64, [rdx, rcx]);
 	asm.emit(Code.Shr_rm64_imm8, [rdx, { value: 32 }]);
 	asm.jumpIf("!=", wide);
+
 	// Both instructions take the upper half of the dividend from rdx, which is 0 here.
 	asm.emit(Code.Div_rm32, [Register.ECX]);
 	asm.jump(end);

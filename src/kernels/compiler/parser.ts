@@ -59,16 +59,19 @@ class Parser {
 				globals.push(...declared.declarations.map(({ id }) => this.#nameAt(id)));
 				continue;
 			}
+
 			if (declared?.type !== "FunctionDeclaration") this.#fail(node);
 			const name = this.#nameAt(declared.id);
 			// All source files of a kernel share one scope.
 			if (functions.some((other) => other.name === name)) throw new SyntaxError(`${name} is defined twice`);
+
 			const parameters = declared.params.map((each) => ({
 				name: this.#nameAt(each),
 				is32Bit: this.#textAt(each).endsWith("i32"),
 			}));
 			functions.push({ name, exported, parameters, body: this.#body(...(declared.body?.body ?? [])) });
 		}
+
 		return { globals, functions };
 	}
 
@@ -166,10 +169,12 @@ class Parser {
 			if (pointer === undefined || value === undefined || this.#bytesOf(node) !== 4) this.#fail(node);
 			return { kind: "storeNumber", offset: constant(offset), parts: [pointer, value] };
 		}
+
 		if (name === PLACEHOLDER) {
 			const [index, ...pointer] = parts;
 			return { ...(this.#items[constant(index)] as VectorStatement), parts: pointer };
 		}
+
 		return { kind: "call", parts: [{ kind: "call", name, parts }] };
 	}
 
@@ -201,11 +206,13 @@ class Parser {
 		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second] = parts;
 		if (CONVERSIONS.has(name)) return first;
+
 		// atomic.load compiles to a plain load, because aligned loads are atomic on x86-64.
 		if (name === "load" || name === "atomic.load") {
 			return { kind: "load", bytes: this.#bytesOf(node), offset: constant(second), parts: [first] };
 		}
 		if (second === undefined || (name !== "min" && name !== "max")) return { kind: "call", name, parts };
+
 		return { kind: "choice", parts: [operation(name === "min" ? "<" : ">", first, second), first, second] };
 	}
 
@@ -244,6 +251,7 @@ function operation(operator: string, left: Expression, right: Expression): Expre
 	if (operator === "&&") return { kind: "choice", parts: [left, right, number(0)] };
 	if (!OPERATORS.has(operator)) throw new SyntaxError(`not supported: the operator ${operator}`);
 	if (operator === "*" && left.kind === "number" && right.kind !== "number") return operation("*", right, left);
+
 	if (right.kind === "number") {
 		const bits = Math.log2(right.value);
 		if (operator === "-") return operation("+", left, number(-right.value));
@@ -252,5 +260,6 @@ function operation(operator: string, left: Expression, right: Expression): Expre
 		}
 		if (right.value === 0 && (operator === "+" || operator === "<<" || operator === ">>")) return left;
 	}
+
 	return { kind: "operation", operator: operator as Operator, parts: [left, right] };
 }

@@ -110,6 +110,7 @@ function sectionHeader(name: string, section: Section, flags: number): Uint8Arra
 function exportSection(functions: readonly ExportedFunction[], code: Section): Section {
 	const sorted = functions.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	const strings = stringTable([LIBRARY_NAME, ...sorted.map(({ name }) => name)]);
+
 	const start = code.start + paddedSize(code);
 	const addressesStart = start + BYTES.exportDirectory;
 	const namePointersStart = addressesStart + sorted.length * Uint32Array.BYTES_PER_ELEMENT;

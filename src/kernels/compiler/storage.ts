@@ -43,9 +43,11 @@ export function storageFor(usage: FunctionUsage, pinned: number, registerCount: 
 	const slots = new SpillSlots();
 	const homes = new Map<string, Place>();
 	for (const mask of usage.constantMasks) homes.set(mask, masks.pop()!);
+
 	for (const [rank, vector] of usage.sharedVectors.entries()) {
 		homes.set(vector, rank < pinned ? registers.pop()! : { slot: slots.allocate() });
 	}
+
 	// Reverse the free registers, so that the allocator, which pops them, uses the lowest first.
 	return { homes, registers: registers.toReversed(), masks, slots };
 }

@@ -54,6 +54,7 @@ export function analyzeFunction(functionBody: Body, globals: readonly string[]):
 			if (!firstBlockOf.has(vector)) firstBlockOf.set(vector, block);
 			if (firstBlockOf.get(vector) !== block) shared.add(vector);
 		}
+
 		for (const value of statement.parts) visitExpression(value, executions);
 		if ("bodies" in statement) statement.bodies.forEach((body) => visitBody(body, executions));
 	}

@@ -190,6 +190,7 @@ function startInTwoParts(e: Emitter, state: State, rounding: Rounding, j: Vector
 	const u = subWithError(e, e.subProduct(start, n1, q1), n1, q0);
 	const n0 = roundedProduct(e, u.rounded, inverse, rounding.toInteger);
 	const small = subWithError(e, rounding.toW, n0, q0);
+
 	const large = e.add(e.subProduct(u.rounded, n0, q1), u.error);
 	const carry = e.sub(small.rounded, rounding.toW);
 	state.store("x1", e.add(large, carry));

@@ -100,6 +100,7 @@ export class WordCarry {
 			if (roundOff !== undefined) this.#recordError(roundOff, e.addProduct(minusRounded, x, inverseWeight));
 			magicMinusV = e.addProduct(magicMinusC, minusRounded, factor);
 		}
+
 		return this.#split(magicMinusV);
 	}
 
@@ -133,6 +134,7 @@ export class WordCarry {
 		const e = this.#e;
 		const { magic, splitter, nextMagic } = this.#words;
 		const value = splitter === undefined ? e.sub(magicMinusV, magic) : magicMinusV;
+
 		const inverseBase = this.#words.inverseBase();
 		const addend = (splitter ?? nextMagic)();
 		const carry = e.addProduct(addend, value, inverseBase);

@@ -31,6 +31,7 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 	const points = bins.length;
 	if (points === 4) return inverse4(e, bins);
 	if (points === 8) return inverse8(e, bins);
+
 	// The inverse DFT is the forward one with its outputs k and points - k swapped.
 	const order = binOrder(points);
 	const swapped = dftOf(e, points, (bin) => at(bins, order.indexOf(bin)));
@@ -62,6 +63,7 @@ function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const even = forward(e, sums);
 	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
+
 	// Compute the odd outputs as a 4-point DFT of d0 to d3, with the twiddle factors folded in. With u = d1 + i d3 and
 	// v = d1 - i d3, the twiddled inputs 1 and 3 have the sum sqrtHalf (1 + i) u, and i times their difference is
 	// -sqrtHalf (1 - i) v.
@@ -77,6 +79,7 @@ function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 	const sqrtHalf = e.constant(Math.SQRT1_2);
 	const [m0, m1, m2, m3] = inverse4(e, y.slice(4)) as [Complex, Complex, Complex, Complex];
 	const [a0, a4] = butterfly(e, s0, m0);
+
 	// The two scaled() calls compute m1 exp(-2 pi i / 8) and -m3 exp(-2 pi i 3 / 8).
 	const [a1, a5] = butterfly(e, s1, scaled(e, sqrtHalf, { re: e.add(m1.re, m1.im), im: e.sub(m1.im, m1.re) }));
 	const [a6, a2] = butterflyTimesI(e, s2, m2);

@@ -57,6 +57,7 @@ export class ExactProducts {
 		const e = this.#e;
 		const a = this.#halves.get(first) ?? this.split(first);
 		const b = this.#halves.get(second) ?? this.split(second);
+
 		const rounded = e.mul(first, second);
 		let error = e.sub(e.mul(a.high, b.high), rounded);
 		error = e.add(error, e.mul(a.high, b.low));

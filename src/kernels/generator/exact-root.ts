@@ -15,6 +15,7 @@ export function exactRoot(numerator: number, denominator: number): readonly [cos
 	const angle = (TWO_PI * BigInt(numerator)) / BigInt(denominator);
 	let cos = 0n;
 	let sin = 0n;
+
 	// term = angle^power / power!
 	let term = 1n << FRACTION_BITS;
 	for (let power = 0; term !== 0n; power++) {
@@ -23,6 +24,7 @@ export function exactRoot(numerator: number, denominator: number): readonly [cos
 		else sin += sign * term;
 		term = ((term * angle) >> FRACTION_BITS) / BigInt(power + 1);
 	}
+
 	const one = Number(1n << FRACTION_BITS);
 	return [Number(cos) / one, Number(sin) / one];
 }

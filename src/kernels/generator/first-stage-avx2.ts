@@ -29,11 +29,13 @@ export function avx2FirstStage(e: Emitter): FirstStage {
 		const brackets = addMul(e, abab, rootSquared, cdcd);
 		const z = neighbourButterflies(e, mul(e, factorOf(quarter, QUARTER_ROOTS.mix), brackets));
 		if (quarter === 0) return z;
+
 		const tangent = factorOf(quarter, QUARTER_ROOTS.tangent).re;
 		return { re: e.subProduct(z.re, tangent, z.im), im: e.addProduct(z.im, tangent, z.re) };
 	};
 	const unmix = (z: Complex, quarter: number): Complex => {
 		if (quarter === 0) return plainMixer.unmix(z);
+
 		// Multiply z by (1 - i tangent) and negate the odd lanes, so that neighbourButterflies() puts its sums in the even
 		// lanes.
 		const { re: tangent, im: minusTangent } = factorOf(quarter, QUARTER_ROOTS.evenTangent);

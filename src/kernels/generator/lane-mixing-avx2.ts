@@ -27,6 +27,7 @@ export function avx2Mixer(e: Emitter): LaneMixer {
 		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
 		const root = loadFactor(FOUR_LANE_ROOTS.root);
 		const rootSquared = loadFactor(FOUR_LANE_ROOTS.rootSquared);
+
 		// The factors for the butterflies between a vector's halves in unmix(). The vector is multiplied by `ownFactor`,
 		// and added to `otherFactor` times a copy with swapped halves. For the row's root of unity w, they are:
 		//   ownFactor   = (1,  1 / w, -1 / w^2, i / w^3)

@@ -59,6 +59,7 @@ export class DoubleMontgomery implements Montgomery {
 		const { q0, q1 } = this.#candidate(e.sub(entries, e.constant(LIST_OFFSET)));
 		const inverse = this.#inverseOf(q0);
 		const numbers = { q0, q1, inverse, x0: e.variable(parameter(e, "start")), x1: e.variable(this.#zero) };
+
 		// Split q and its inverse into halves once, outside the squaring loop, since they never change.
 		for (const factor of [q0, q1, inverse]) this.#exact.split(factor);
 		return { square: (scale) => this.#square(numbers, scale), score: () => this.#score(numbers) };

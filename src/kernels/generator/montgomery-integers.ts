@@ -38,6 +38,7 @@ export class IntegerMontgomery implements Montgomery {
 	start(j: Vector): Power {
 		const e = this.#e;
 		const { zero, one, two, add, sub, low, addLow, addHigh, lowWord, carry } = this.#operations;
+
 		// q = first + distance * j. The parameters "low" and "high" are the words of the first candidate.
 		const distance = parameter(e, "distance");
 		const lowSum = addLow(parameter(e, "low"), j, distance);
@@ -45,10 +46,12 @@ export class IntegerMontgomery implements Montgomery {
 		// Newton's iteration for 1 / q mod 2^52. Each step doubles the number of correct bits.
 		let inverse = q0;
 		for (let step = 0; step < newtonSteps(WORD_BITS); step++) inverse = low(inverse, sub(two, low(q0, inverse)));
+
 		const x0 = e.variable(parameter(e, "start"));
 		// For a factor, x ends as 1 plus a small multiple of q. So (x - 1) / q mod 2^52 is small.
 		const score = (): Vector => low(sub(x0, one), inverse);
 		if (this.#words === 1) return { score, square: (doubling) => this.#squareOneWord({ q0, inverse, x0 }, doubling) };
+
 		const q1 = add(addHigh(parameter(e, "high"), j, distance), carry(lowSum));
 		const x1 = e.variable(zero);
 		return { score, square: (doubling) => this.#squareTwoWords({ q0, q1, inverse, x0, x1 }, doubling) };

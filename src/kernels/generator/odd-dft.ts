@@ -20,6 +20,7 @@ export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 25) {
 		return squareDft(5, a, (twist, input) => dftOf(e, 5, (k) => timesRoot(e, input(k), k * twist, 25)));
 	}
+
 	const factor = coprimeFactor(a.length);
 	return factor === undefined ? oddDft(e, at(a, 0), butterflies(e, a)) : primeFactorDft(e, a, factor);
 }
@@ -94,6 +95,7 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 	const sums = pairs.map(([sum]) => sum);
 	const differences = pairs.map(([, difference]) => difference);
 	const cosines = ks.map((k) => e.constant(exactRoot(k, points)[0]));
+
 	const sines = ks.map((k) => e.constant(exactRoot(k, points)[1]));
 	const bins: Complex[] = [sums.reduce((total, sum) => add(e, total, sum), first)];
 	for (const q of ks) {
@@ -105,19 +107,23 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 				even = add(e, even, at(sums, k - 1));
 				continue;
 			}
+
 			// Sines and cosines are stored only for angles below 180 degrees. For a larger angle, use the entry for
 			// `points - angle`, and negate the sine.
 			const index = Math.min(angle, points - angle) - 1;
 			const sine = at(sines, index);
 			const d = at(differences, k - 1);
 			even = addScaled(e, even, at(cosines, index), at(sums, k - 1));
+
 			if (odd === undefined) odd = points === 3 ? timesSine60(e, sine, d) : mapParts(d, (part) => e.mul(sine, part));
 			else if (angle > half) odd = { re: e.subProduct(odd.re, sine, d.re), im: e.subProduct(odd.im, sine, d.im) };
 			else odd = addScaled(e, odd, sine, d);
 		}
+
 		if (odd === undefined) throw new RangeError("a DFT needs more than one point");
 		[bins[q], bins[points - q]] = butterflyTimesI(e, even, odd);
 	}
+
 	return bins;
 }
 
@@ -140,6 +146,7 @@ export function twistedDft3(e: Emitter, twist: number, input: (k: number) => Com
 		const pair = butterfly(e, b, c);
 		return [add(e, a, pair[0]), ...lastBinsOfThree(e, a, pair, 1)];
 	}
+
 	// To save multiplications, write each twiddle factor cos t + i sin t as cos t (1 + i tan t). The first factor's
 	// cosine is divided out of both products, and folded into the constants of the DFT.
 	const [cos, sin] = exactRoot(twist, 9);

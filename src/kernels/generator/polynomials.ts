@@ -44,9 +44,11 @@ export function emitPolynomials(e: Emitter): void {
 		e.line("export function settle(multiplies: i32): void {}");
 		return;
 	}
+
 	emitLoadPoints(e);
 	emitStorePoints(e);
 	emitMultiplyPoints(e);
+
 	emitComputeWeights(e);
 	emitMultiplyAreas(e);
 	emitPolynomialStages(e);
@@ -107,6 +109,7 @@ function forEachCoefficient(e: Emitter, emitBody: () => void): void {
 	e.repeat("i", "count", () => {
 		e.line("const slot = load<i32>(entry);");
 		e.pointers({ points: "slotAddress(slot) + piece", mirrors: "slotAddress(slot) + mirrorPiece" });
+
 		// Choose the slot to prefetch. max() replaces NO_SLOT, which is negative, with slot 0.
 		e.line(`const laterSlot = max(0, load<i32>(entry, ${PREFETCHED_ENTRIES * POLYNOMIAL.entryBytes}));`);
 		e.pointers({ laterPoints: "slotAddress(laterSlot) + piece", laterMirrors: "slotAddress(laterSlot) + mirrorPiece" });
@@ -156,6 +159,7 @@ function emitMultiplyAreas(e: Emitter): void {
 			e.block(`for (let weight: usize = weights; weight < weightsEnd; weight += ${e.complexBytes})`, () => {
 				e.advance({ aMirror: -e.complexBytes });
 				e.pointers({ b: "a + toSecond", bMirror: "aMirror + toSecond" });
+
 				const product = pointProduct(e, loadPair("a", "aMirror"), loadPair("b", "bMirror"), e.loadComplex("weight"));
 				e.storeComplex("a", product.point);
 				e.storeComplex("aMirror", product.mirror);
@@ -179,6 +183,7 @@ function emitMultiplyPoints(e: Emitter): void {
 		e.repeat("n", "nodes", () => {
 			e.advance({ toMirror: -e.nodeBytes, aMirror: -e.nodeBytes, bMirror: -e.nodeBytes });
 			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);
+
 			const product = { points: loadNode(e, "a"), mirrors: loadNode(e, "aMirror") };
 			const factor = { points: loadNode(e, "b"), mirrors: loadNode(e, "bMirror") };
 			multiplyNodes(e, product, factor, quarter, twiddles[0]);

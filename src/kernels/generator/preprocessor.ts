@@ -45,6 +45,7 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 		}
 		if (node.type !== "FunctionDeclaration") return print(node);
 		if (entryPoints.includes(node.id?.name ?? "")) return `export ${print(node)}`;
+
 		// Mark functions that only return an expression for inlining, because AssemblyScript needs that hint.
 		const isExpression = node.body?.body[0]?.type === "ReturnStatement";
 		return isExpression ? `/* @inline */ ${print(node)}` : print(node);
@@ -57,12 +58,15 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 			const branch = valueOf(node.test) ? node.consequent : node.alternate;
 			return branch === null ? "{}" : print(branch);
 		}
+
 		if (node.type === "ConditionalExpression" && valueOf(node.test) !== undefined) {
 			return `(${print(valueOf(node.test) ? node.consequent : node.alternate)})`;
 		}
+
 		if (node.type === "LogicalExpression" && node.operator === "&&" && valueOf(node.left) === true) {
 			return `(${print(node.right)})`;
 		}
+
 		// For any other node, print its children recursively, and copy the source text between them.
 		let text = "";
 		let position = node.start;
@@ -70,6 +74,7 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 			text += source.slice(position, child.start) + print(child);
 			position = child.end;
 		}
+
 		return text + source.slice(position, node.end);
 	}
 

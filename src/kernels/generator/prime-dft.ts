@@ -25,6 +25,7 @@ export function primeDftAt(e: Emitter, direction: Direction, addresses: readonly
 	// The inverse DFT is the forward one with its outputs k and points - k swapped.
 	const [inputs, outputs] = direction === "forward" ? [addresses, bins] : [bins, mirrored(addresses)];
 	const [RE, IM] = [0, e.lanes];
+
 	// This emits both sums and differences, even if a caller needs only one kind. The compiler removes the unused code.
 	const butterfliesOf = (part: number): Butterflies => {
 		const results = lowerHalf(points).map((k) => {
@@ -33,9 +34,11 @@ export function primeDftAt(e: Emitter, direction: Direction, addresses: readonly
 		});
 		return { sums: results.map(([sum]) => sum), differences: results.map(([, difference]) => difference) };
 	};
+
 	const real = butterfliesOf(RE);
 	const imaginary = butterfliesOf(IM);
 	emitPart(e, outputs, RE, { sums: real.sums, differences: imaginary.differences });
+
 	const { sums } = points > MAX_RADIX_WITH_ONE_LOAD ? butterfliesOf(IM) : imaginary;
 	emitPart(e, mirrored(outputs), IM, { sums, differences: real.differences });
 }
@@ -55,6 +58,7 @@ function emitPart(e: Emitter, outputs: readonly string[], part: number, { sums, 
 	const first = e.load(at(outputs, 0), part);
 	const total = sums.reduce((soFar, sum) => e.add(soFar, sum), first);
 	e.store(at(outputs, 0), total, part);
+
 	const steps = lowerHalf(points).map((q) => (): void => {
 		const [firstCos, firstSin] = exactRoot(q, points);
 		let even = e.addProduct(first, e.constant(firstCos), at(sums, 0));
@@ -67,6 +71,7 @@ function emitPart(e: Emitter, outputs: readonly string[], part: number, { sums, 
 			if (2 * angle < points) odd = e.addProduct(odd, e.constant(sin), at(differences, k - 1));
 			else odd = e.subProduct(odd, e.constant(sin), at(differences, k - 1));
 		}
+
 		e.store(at(outputs, q), e.sub(even, odd), part);
 		e.store(at(outputs, points - q), e.add(even, odd), part);
 	});

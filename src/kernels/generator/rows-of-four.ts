@@ -40,6 +40,7 @@ function emitPairs(e: Emitter): void {
 				mirrorLaneRoots: "laneRootsOf(mirrorRow)",
 				rowTwiddles: "rowTwiddlesOf(row)",
 			});
+
 			const twiddles = loadTwiddles(e, "rowTwiddles");
 			const [points = [], mirrors = []] = e.interleave([
 				() => transformNode(e, "forward", loadAndMix(e, rowMixer(), "data"), twiddles),

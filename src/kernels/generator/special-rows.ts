@@ -121,6 +121,7 @@ export function emitFirstNode(e: Emitter): void {
 				points[mirror] = product.mirror;
 				points[point] = product.point;
 			}
+
 			storeNode(e, "data", transformNode(e, "inverse", points));
 		});
 	}

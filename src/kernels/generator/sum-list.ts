@@ -56,17 +56,20 @@ export function prefetcher(e: Emitter): { step: () => void; finish: () => void }
 	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });
 	e.line(`let listsLeft: i32 = ${LISTS_PER_SUM};`);
 	e.pointers({ cursor: "0", pieceEnd: "0" });
+
 	const prefetchVector = (): void => {
 		e.prefetch("cursor", 0, e.complexBytes);
 		e.prefetch("cursor + toMirror", 0, e.complexBytes);
 		e.advance({ cursor: e.complexBytes });
 	};
+
 	const goToNextSlot = (): void => {
 		e.line("const slot = load<i32>(nextEntry);");
 		e.advance({ nextEntry: ENTRY_BYTES });
 		e.line("if (slot >= 0) { cursor = next + slot * g_slotBytes; pieceEnd = cursor + bytes; }");
 		e.line(`else if (slot == ${END_OF_LIST}) listsLeft--;`);
 	};
+
 	return {
 		step() {
 			e.block("if (cursor < pieceEnd)", prefetchVector);

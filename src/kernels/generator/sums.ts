@@ -45,6 +45,7 @@ function emitPieceSums(e: Emitter): void {
 					e.block("else", () => sums.forEach((sum) => sum.addProduct("a", "b")));
 				});
 				for (const sum of sums) sum.finishProducts();
+
 				// After its products, a sum lists the operands to add, and then the operands to subtract.
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(add, "a")));
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(sub, "a")));
@@ -92,6 +93,7 @@ class VectorSum {
 			const { point, mirror } = this.#load(c);
 			right = { point: add(e, right.point, point), mirror: add(e, right.mirror, mirror) };
 		}
+
 		const left = this.#load(a);
 		accumulate(e, this.#points, left.point, right.point);
 		accumulate(e, this.#mirrors, left.mirror, right.mirror);

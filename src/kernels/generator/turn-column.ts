@@ -145,6 +145,7 @@ function addLateCarry(context: Context, fractions: Complex, band: number): Compl
 	const { e, propertiesOf, constants, carries, hasWeightTable } = context;
 	const evenProperties = propertiesOf(band, EVEN);
 	const evenCarry = new WordCarry(e, constants, evenProperties);
+
 	const mayBeUnscaled = hasLaneWeights(e) && !hasWeightTable;
 	const carry = mayBeUnscaled ? carryForMagic(e, at(carries, band), evenProperties.magic) : at(carries, band);
 	const fractionPlusCarry = evenCarry.absorb(fractions.re, carry);

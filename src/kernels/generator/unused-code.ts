@@ -16,6 +16,7 @@ export function withoutUnusedCode(items: readonly Item[]): Item[] {
 		kept.push(item);
 		for (const name of namesIn(item)) used.add(name);
 	}
+
 	return kept.toReversed();
 }
 

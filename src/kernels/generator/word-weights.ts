@@ -111,6 +111,7 @@ export function packedWeights(e: Emitter, bands: number): WordsLoader {
 		}
 		return (band) => e.broadcast("products", start + band);
 	};
+
 	const inverses = [EVEN, ODD].map((parity) => productsOf(parity, WEIGHT_PAIR.inverse, COLUMN_WEIGHTS.inverseWeight));
 	const weights = [EVEN, ODD].map((parity) => productsOf(parity, WEIGHT_PAIR.weight, COLUMN_WEIGHTS.weight));
 	const factored = factoredWeights(e);

@@ -45,6 +45,7 @@ export function carry(words: readonly number[], exponent: number): number[] {
 		result[j]! -= outgoing * base;
 		result[(j + 1) % count]! += outgoing;
 	}
+
 	return result;
 }
 

@@ -73,6 +73,7 @@ export async function openDht({ package: Dht, host, port }: DhtOptions): Promise
 	// of a later node.
 	const reservations: Socket[] = [];
 	for (let index = 0; index < NODE_COUNT; index++) reservations.push(await reservePort(port + index, bindAddress));
+
 	const nodes: HyperDHT[] = [];
 	for (const [index, reservation] of reservations.entries()) {
 		await once(reservation.close(), "close");
@@ -81,9 +82,11 @@ export async function openDht({ package: Dht, host, port }: DhtOptions): Promise
 		nodes.push(node);
 		await node.fullyBootstrapped();
 	}
+
 	// The relay forwards traffic between nodes that cannot reach each other directly.
 	const relay = new Relay(Dht, /* onFirstPair */ () => {});
 	await relay.announce(nodes[0]!);
+
 	const timer = setInterval(() => void relay.announce(nodes[0]!), RELAY_ANNOUNCE_INTERVAL_MS);
 	return async () => {
 		clearInterval(timer);

@@ -76,6 +76,7 @@ export class Relay {
 	async #listen(dht: HyperDHT): Promise<DhtServer> {
 		const timer = setInterval(() => this.#accountTraffic(), ACCOUNTING_INTERVAL_MS);
 		dht.once("close", () => clearInterval(timer));
+
 		const { Server } = await import("blind-relay");
 		const pairing = new Server({ createStream: (options) => dht.createRawStream({ ...options, framed: true }) });
 		const server = dht.createServer({ firewall: () => false }, (client) => {
@@ -126,6 +127,7 @@ export class Relay {
 			totalBytes += bytes;
 			if (bytes > (busiest?.bytes ?? 0)) busiest = { client: entry.client, bytes };
 		}
+
 		this.stats.bytes += totalBytes;
 		this.#bytesLeft = Math.min(burstBytes, this.#bytesLeft + bytesPerSecond) - totalBytes;
 		if (this.#bytesLeft < 0 && totalBytes > bytesPerSecond) busiest?.client.destroy();

@@ -79,6 +79,7 @@ export class Rendezvous {
 		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
 		if (this.#dht !== undefined) await destroy(this.#dht);
 		if (this.#closing.signal.aborted) return;
+
 		// If all bootstrap nodes are on this machine, bind to loopback so that no traffic leaves it.
 		const isLocal = bootstrap?.every(({ host }) => isLoopback(host)) === true;
 		const dht = new Dht({
@@ -95,6 +96,7 @@ export class Rendezvous {
 		this.#dht = dht;
 		this.#server = undefined;
 		if (!isDiscoverable) return;
+
 		const relayed = new WeakSet<Buffer>();
 		const firewall: ServerOptions["firewall"] = (key, { relayThrough }, { host }) => {
 			if (relayThrough !== null) relayed.add(key);
@@ -102,6 +104,7 @@ export class Rendezvous {
 			return (relayThrough !== null && !dht.randomized) || !admits(host);
 		};
 		this.#server = dht.createServer({ firewall }, (stream) => onAccepted(stream, relayed.has(stream.remotePublicKey)));
+
 		// Ignore a failure to listen, which happens without a network connection. The lookups then fail too, and report it.
 		await this.#server.listen().catch(() => {});
 	}
@@ -113,13 +116,16 @@ export class Rendezvous {
 	async search(): Promise<string[] | null> {
 		const dht = this.#dht;
 		if (dht === undefined) return null;
+
 		const { topic } = this.#options;
 		const keyPair = dht.defaultKeyPair;
 		this.#server?.refresh();
+
 		const query =
 			this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
+
 		if (query.successes > 0) void this.#checkForDuplicateKey(dht);
 		this.#relays = dht.randomized
 			? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url"))
@@ -146,6 +152,7 @@ export class Rendezvous {
 		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a
 		// symmetric NAT at both ends.
 		let isPunching = false;
+
 		// Besides the port at which the peer was last seen, try FIRST_PORT, the only port that stays the same when the peer
 		// restarts.
 		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
@@ -162,6 +169,7 @@ export class Rendezvous {
 		this.#closing.abort();
 		const dht = this.#dht;
 		if (dht === undefined) return;
+
 		const { relay, topic } = this.#options;
 		const unannounced = Promise.allSettled([
 			this.#server?.close(),
@@ -190,7 +198,9 @@ async function keysFoundBy(query: Query): Promise<string[]> {
 	const keys = new Set<string>();
 	const timer = setTimeout(() => query.destroy(), SEARCH_TIMEOUT_MS);
 	try {
-		for await (const { peers } of query) for (const { publicKey } of peers) keys.add(publicKey.toString("base64url"));
+		for await (const { peers } of query) {
+			for (const { publicKey } of peers) keys.add(publicKey.toString("base64url"));
+		}
 	} catch {
 		// Too few nodes answered, or the DHT was closed. The keys found so far are valid.
 	}

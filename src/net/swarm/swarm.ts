@@ -135,8 +135,10 @@ export class Swarm {
 	async #search(): Promise<void> {
 		this.#searchAtMs = Infinity;
 		if (this.#isOffline && this.#linkCount === 0) await this.#rendezvous.restart();
+
 		const keys = this.#isStopped ? null : await this.#rendezvous.search();
 		if (this.#isStopped) return;
+
 		const didAnswer = keys !== null;
 		if (didAnswer !== this.#doesDhtAnswer) this.#options.onDhtReachable(didAnswer);
 		this.#doesDhtAnswer = didAnswer;
@@ -144,6 +146,7 @@ export class Swarm {
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
+
 		// Warn only if there are no links either. Nodes on metered connections are not listed in the DHT, but may have
 		// connected to this one.
 		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) {
@@ -169,22 +172,27 @@ export class Swarm {
 		const key = keyOfAddress(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
+
 		// Clear the peer's relay-only mark. This dial sets it again if a relay is still the only way to connect.
 		this.#unpunchable.delete(key);
+
 		const rememberUnpunchable = (): void => {
 			this.#unpunchable.add(key);
 			dropOldest(this.#unpunchable, MAX_UNPUNCHABLE_KEYS);
 		};
+
 		const lastSeen = udpAddress === undefined || this.#doesDhtAnswer === true ? undefined : parseAddress(udpAddress);
 		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable, lastSeen);
 		if (stream === undefined) {
 			return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
 		}
+
 		let reason = "closed";
 		const timer = setTimeout(() => {
 			reason = "timeout";
 			stream.destroy();
 		}, DIAL_TIMEOUT_MS);
+
 		this.#connecting.set(stream, "dialled");
 		stream.on("error", (error: NodeJS.ErrnoException) => (reason = error.code ?? error.message));
 		stream.once("open", () => {
@@ -209,8 +217,13 @@ export class Swarm {
 
 	#onAccepted(stream: SecretStream, isRelayed: boolean): void {
 		stream.on("error", () => {});
+
 		// Connections still arrive between stop() and close().
-		if (this.#isStopped) return void stream.destroy();
+		if (this.#isStopped) {
+			stream.destroy();
+			return;
+		}
+
 		this.#connecting.set(stream, "accepted");
 		stream.once("close", () => {
 			this.#unproved.leave(stream);
@@ -228,15 +241,18 @@ export class Swarm {
 		const { networkKey } = this.#dependencies;
 		const refusal = networkKey && (await checkNetworkKey(duplex, networkKey, direction, binding));
 		this.#unproved.leave(stream);
+
 		if (refusal !== undefined || this.#isStopped || !this.#connecting.has(stream)) {
 			duplex.destroy();
 			if (refusal === undefined || this.#isStopped) return;
 			if (direction === "accepted") this.#dependencies.gate.onFailedHandshake(host, performance.now());
 			return this.#dependencies.refused(host, refusal);
 		}
+
 		this.#connecting.delete(stream);
 		const swarmKey = stream.remotePublicKey.toString("base64url");
 		const address = `udp:${formatAddress({ host, port: stream.rawStream.remotePort })}`;
+
 		if (direction === "accepted" && this.#linkCount >= this.#options.links.max) this.#replacedAtMs = performance.now();
 		this.#linkCount++;
 		duplex.once("close", () => this.#onLinkClosed());
@@ -248,6 +264,7 @@ export class Swarm {
 		if (this.#linkCount === 0) this.#isOffline = true;
 		if (!this.#needsLinks || this.#isStopped) return;
 		this.#searches = 0;
+
 		// Schedule the next DHT search sooner. Skip this while a search is running, since it schedules the next one when it
 		// ends.
 		const delayMs = Math.random() * MAX_SEARCH_JITTER_MS;

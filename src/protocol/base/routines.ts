@@ -59,6 +59,7 @@ export class Routines {
 			this.#dueAt.set(routine, dueAt + intervalMs * (Math.floor(lateMs / intervalMs) + 1));
 			due.push(routine);
 		}
+
 		this.nextAt = Math.min(...this.#dueAt.values());
 		return due;
 	}

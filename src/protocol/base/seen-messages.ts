@@ -17,8 +17,10 @@ export class SeenMessages {
 	/** Remembers a message. Returns false if it was remembered already: then it is a duplicate. */
 	remember(originator: Originator, id: number): boolean {
 		if (this.has(originator, id)) return false;
+
 		const ids = this.#ids.get(originator) ?? new Set();
 		ids.add(id);
+
 		// Sets and Maps iterate in insertion order, so the first key is the oldest.
 		if (ids.size > MAX_SEEN_PER_ORIGINATOR) ids.delete(ids.keys().next().value!);
 		this.#ids.set(originator, ids);

@@ -93,6 +93,7 @@ export class AddressBook {
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
 		if (this.#targetTcpLinks === 0) return [];
+
 		const lost = [...this.tcp.lost(now), ...this.dht.lost(now)].sort(byLastDial);
 		const proven = this.#probes % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
 		for (const { address } of [...proven, ...lost]) {
@@ -102,6 +103,7 @@ export class AddressBook {
 			this.#lastProbe = { address, at: now };
 			return [address];
 		}
+
 		return [];
 	}
 
@@ -182,8 +184,10 @@ export class AddressBook {
 		if (advertised === undefined) {
 			return learnedFrom === "loopback" ? this.#addGuesses(now, link, { id, wasLinked: false }) : undefined;
 		}
+
 		const parsed = parseAddress(advertised);
 		if (parsed === undefined || !isAllowedFrom(learnedFrom, parsed.host)) return;
+
 		const address = formatAddress(parsed);
 		const wasLinked = id === link.peer;
 		if (wasLinked) this.tcp.dropGuesses(id, address);
@@ -239,7 +243,9 @@ export class AddressBook {
 	onSeen({ peer, lastMessageAt, openedAt, diagnosis }: PeerLink): void {
 		if (diagnosis !== null) return;
 		const unixMs = Math.max(lastMessageAt, openedAt) + this.#clockLagMs();
-		for (const { id, history } of this.#entries) if (id === peer) history.onSeen(unixMs);
+		for (const { id, history } of this.#entries) {
+			if (id === peer) history.onSeen(unixMs);
+		}
 	}
 
 	/**
@@ -250,14 +256,17 @@ export class AddressBook {
 		const list = this.#listOf(address);
 		const history = list.entries.get(address)?.history;
 		if (history === undefined) return false;
+
 		history.failure = failure;
 		history.hasResolved ||= failure?.cause !== "unresolved" && failure?.cause !== "link-limit";
 		list.onLost(now, address);
+
 		if (this.tcp.entries.get(address)?.kind !== "configured") {
 			if (history.hasExpired(now + this.#clockLagMs())) list.entries.delete(address);
 			return false;
 		}
 		if (failure === null || history.loggedCauses.has(failure.cause)) return false;
+
 		history.loggedCauses.add(failure.cause);
 		return true;
 	}
@@ -278,6 +287,7 @@ export class AddressBook {
 			if (isLinked(id, address) && history.failure?.cause !== "duplicate-id") {
 				return { address, id, source, state: "connected", lastSeenAt: now + this.#clockLagMs(), failure: null };
 			}
+
 			const { failure } = history;
 			const isDialling = entry.state === "dialling" || entry.state === "redialling";
 			const state = failure !== null ? "failed" : isDialling ? "connecting" : "idle";
@@ -295,6 +305,7 @@ export class AddressBook {
 			history.lastSeenAt ??= time;
 			return { ...peer, lastSeenAt: Math.floor(isConnected ? Math.max(time, history.lastSeenAt) : history.lastSeenAt) };
 		};
+
 		const peers = [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))].map(withTime);
 		const addresses = new Set(peers.map(({ address }) => address));
 		const unused = this.#unused.filter(({ address }) => !addresses.has(address));
@@ -307,7 +318,9 @@ export class AddressBook {
 			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);
 			if (peer.dht === undefined ? isWanted : peer.dht.join === this.#join) {
 				this.#addRestored(now, peer);
-			} else this.#unused.push(peer);
+			} else {
+				this.#unused.push(peer);
+			}
 		}
 	}
 
@@ -317,6 +330,7 @@ export class AddressBook {
 		const lastSeenAt = Math.min(peer.lastSeenAt ?? unixMs, unixMs);
 		const list = this.#listOf(peer.address);
 		list.addRestored(now, peer, unixMs - lastSeenAt);
+
 		const history = list.entries.get(peer.address)?.history;
 		if (history !== undefined) Object.assign(history, { isRemembered: true, lastSeenAt });
 	}

@@ -82,8 +82,11 @@ export class DhtAddresses {
 			this.entries.delete(address);
 			this.entries.set(address, { ...entry, wasFound: true, dueAt: Math.min(entry.dueAt, now + REDIAL_CAP.minMs) });
 		}
+
 		this.#dropOldest();
-		if (wasOffline) for (const entry of this.#inState("idle")) Object.assign(entry, { absentSince: now, dueAt: now });
+		if (wasOffline) {
+			for (const entry of this.#inState("idle")) Object.assign(entry, { absentSince: now, dueAt: now });
+		}
 		this.#updateNextDue();
 	}
 
@@ -166,11 +169,13 @@ export class DhtAddresses {
 	 */
 	takeDue(now: number, retryAt: number, isLinked: (address: string) => boolean): string[] {
 		if (now < this.nextDueAt) return [];
+
 		const due = this.#inState("idle").filter(({ dueAt }) => dueAt <= now);
 		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ address }) =>
 			isLinked(address) ? "linked" : "unlinked",
 		);
 		for (const entry of linked) Object.assign(entry, { absentSince: now, dueAt: retryAt });
+
 		const addresses: string[] = [];
 		while (unlinked.length > 0 && now >= this.#mayDialAt()) {
 			const entry = unlinked.splice(this.#randomIndex(unlinked), 1)[0]!;
@@ -179,6 +184,7 @@ export class DhtAddresses {
 			if (!entry.hasFailed) entry.absentSince = now;
 			addresses.push(entry.address);
 		}
+
 		this.#updateNextDue();
 		return addresses;
 	}
@@ -201,8 +207,10 @@ export class DhtAddresses {
 	onLinked(now: number, address: string, udpAddress: string | null = null): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);
 		if (entry.state === "inbound" || entry.state === "outbound") return null;
+
 		const isInbound = entry.state === "idle";
 		const links = this.#inState("inbound", "outbound");
+
 		// An inbound link replaces only another inbound one, so that those who dial this node cannot take over all its
 		// links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
@@ -217,6 +225,7 @@ export class DhtAddresses {
 		});
 		this.#updateNextDue();
 		if (!isRotation && links.length < this.#linkLimits.max) return null;
+
 		return replaceable[this.#randomIndex(replaceable)]?.address ?? null;
 	}
 
@@ -228,6 +237,7 @@ export class DhtAddresses {
 		if (wasStable) entry.absentSince = now;
 		entry.state = "idle";
 		entry.hasFailed = !wasStable;
+
 		const capMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), REDIAL_CAP.maxMs);
 		entry.dueAt = now + (0.5 + this.#random() / 2) * capMs;
 		if (!canBeDialled(entry)) this.entries.delete(address);

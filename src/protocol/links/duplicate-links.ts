@@ -28,10 +28,15 @@ export class DuplicateLinks {
 	add(now: number, link: PeerLink): void {
 		const peer = link.peer!;
 		const earlier = this.active.get(peer);
-		if (earlier === undefined) return void this.active.set(peer, link);
+		if (earlier === undefined) {
+			this.active.set(peer, link);
+			return;
+		}
+
 		const oldStandby = earlier.standby;
 		link.isContender = earlier.opened.direction === link.opened.direction && link.provedKey === null;
 		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
+
 		// Move the peer to the end of the map, so that closeExpired() handles pairs of duplicate links in the order in
 		// which they arose.
 		if (oldStandby === null) this.active.delete(peer);
@@ -87,7 +92,9 @@ export class DuplicateLinks {
 			standby.isContender = false;
 			if (standby.provedKey !== active.provedKey) {
 				this.#close(now, active.provedKey === null ? active : standby, ID_IS_TAKEN);
-			} else if (isContender) this.#close(now, active, "gave way");
+			} else if (isContender) {
+				this.#close(now, active, "gave way");
+			}
 		}
 	}
 

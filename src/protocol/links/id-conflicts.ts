@@ -27,9 +27,14 @@ export class IdConflicts {
 	onOwnId(link: PeerLink, sentOn: PeerLink | undefined, isLearned: boolean): void {
 		// This node has dialled itself. Only mark the outbound end, `sentOn`: it knows the dialled address, and logs the
 		// warning when the reply reaches it.
-		if (sentOn !== undefined) return void (sentOn.diagnosis = SELF);
+		if (sentOn !== undefined) {
+			sentOn.diagnosis = SELF;
+			return;
+		}
+
 		// Gossip can name this node under an earlier id. It forgets such an address, so the user has nothing to correct.
 		if (link.diagnosis === SELF && isLearned) return;
+
 		link.diagnosis ??= duplicateId(this.#ownId, "that node has the same id as this one");
 		const { address, direction } = link.opened;
 		const { hint } = link.diagnosis;
@@ -48,14 +53,18 @@ export class IdConflicts {
 	 */
 	onTaken(now: number, link: PeerLink, holder: PeerLink): boolean {
 		if (isSameNode(link, holder)) return false;
+
 		const id = holder.peer!;
 		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
+
 		// If the peers have no keys, the only sign of a second node with this id is that it reconnects soon after being
 		// rejected.
 		const isRetry = link.openedAt >= holder.lastConflictAt && link.openedAt - holder.lastConflictAt <= MAX_RETRY_MS;
 		holder.lastConflictAt = now;
+
 		const doubt = !hasOtherKey && link.opened.direction === "dialled" ? " (harmless if it is the same node)" : "";
 		link.diagnosis = duplicateId(id, `the peer at ${endpointOf(holder)} already uses it${doubt}`);
+
 		const isConfirmed = hasOtherKey || isRetry;
 		if (isConfirmed) this.#warn(link, id);
 		return isConfirmed;

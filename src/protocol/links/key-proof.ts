@@ -62,9 +62,11 @@ export class KeyProof {
 	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
 		const { self } = this.#prover;
 		if (self === null || this.claimed !== null) return [];
+
 		// If the peer claims this node's own key, answer only in a private network, where it may be a clone of this
 		// machine. The peer cannot reuse our signature as its own proof, because the signed text includes the signer's id.
 		if (data.key === self.key && (this.#binding === "" || isIdTaken)) return [];
+
 		this.claimed = { key: data.key, id };
 		this.#textToSign = linkText(self, this.claimed, data.challenge, this.#binding);
 		return [...this.request(), ...(isIdTaken ? [] : this.takeProof())];

@@ -26,6 +26,7 @@ export class PenaltyScores {
 		const points = this.points(now, offender) + HOST_PENALTIES[code];
 		this.#scores.delete(offender);
 		if (points >= BAN_POINTS) return true;
+
 		this.#scores.set(offender, { points, at: now });
 		dropOldest(this.#scores, MAX_OFFENDERS);
 		return false;

@@ -180,10 +180,12 @@ export class TcpAddresses {
 	 */
 	addRestored(now: number, { address, id, isLost, contact }: StoredPeer, absentMs = 0): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
+
 		this.addLearned(now, address, { id, wasLinked: false, learnedFrom: "private" });
 		const entry = this.entries.get(address)!;
 		entry.contact = contact ?? "outdated";
 		if (entry.kind === "configured") return;
+
 		entry.absentSince = now - absentMs;
 		if (isLost === true) entry.state = "lost";
 	}
@@ -194,15 +196,18 @@ export class TcpAddresses {
 			if (!this.#makeRoom()) return;
 			this.entries.set(address, new Entry(now, address, "learned"));
 		}
+
 		const entry = this.entries.get(address)!;
 		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
+
 		// For a configured address, accept an id from gossip only if it equals the port (a node's default id). A wrong id
 		// could make the address look connected, so that it would not be dialled.
 		const isCredible =
 			entry.kind === "learned" || (address.endsWith(`:${id}`) && entry.history.failure?.cause !== "duplicate-id");
 		if (isCredible && entry.contact !== "answered") entry.id = id;
 		if (entry.isInUse || entry.kind === "configured") return;
+
 		if (wasLinked) entry.state = "inbound";
 		else if (entry.state === "lost" && entry.contact === "none") entry.state = "spare";
 		entry.dueAt = Math.min(entry.dueAt, Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs));
@@ -286,28 +291,35 @@ export class TcpAddresses {
 				entry.state = "lost";
 				entry.dueAt = now + this.#redialDelayMs(now, entry);
 			}
+
 			if (entry.isInUse || now < entry.dueAt) continue;
 			if (entry.state === "full") entry.state = "spare";
+
 			// After a while, forget the id recorded for a configured address unless the node there confirmed it. An id
 			// learned from other peers may be false.
 			const isIdDoubtful = entry.kind === "configured" && entry.contact !== "answered";
 			if (isIdDoubtful && now - entry.dialledAt >= RECENT_MS) entry.id = null;
+
 			if (isLinked(entry.id, entry.address)) {
 				entry.absentSince = now;
 				if (entry.state === "lost" || entry.kind === "configured") entry.state = "inbound";
 				continue;
 			}
+
 			if (entry.state === "inbound") entry.state = "lost";
 			const isUntried = entry.history.isRemembered && entry.contact !== "none" && entry.dialledAt === -Infinity;
 			if (entry.kind === "configured" || entry.state !== "lost" || isUntried || isRecentPeer(now, entry)) {
 				candidates.push(entry);
 			}
 		}
+
 		const addresses = this.#choose(now, candidates);
 		this.nextDueAt = Infinity;
+
 		for (const { isInUse, state, dueAt } of this.entries.values()) {
 			if (!isInUse) this.#wakeAt(dueAt <= now || state === "full" ? retryAt : dueAt);
 		}
+
 		return addresses;
 	}
 
@@ -319,13 +331,18 @@ export class TcpAddresses {
 		const addresses: string[] = [];
 		const missingLinks = this.#missingLinks;
 		const { configured = [], learned = [] } = Object.groupBy(candidates, ({ kind }) => kind);
-		for (const { address } of configured) if (this.take(now, address)) addresses.push(address);
+		for (const { address } of configured) {
+			if (this.take(now, address)) addresses.push(address);
+		}
+
 		for (const { address } of missingLinks > 0 ? learned.toSorted(byLastDial) : []) {
 			if (addresses.length < missingLinks && this.take(now, address)) addresses.push(address);
 		}
+
 		if (missingLinks !== 0 || addresses.length > 0 || !this.#isRotationDue(now)) return addresses;
 		const spares = learned.filter(({ state }) => state !== "lost");
 		if (spares.length === 0) return [];
+
 		this.#rotations.push(now);
 		const { address } = spares[Math.floor(this.#random() * spares.length)]!;
 		return this.take(now, address) ? [address] : [];
@@ -357,9 +374,11 @@ export class TcpAddresses {
 		const isLearned = entry.kind === "learned";
 		const isRateLimited = isLearned && entry.isUnproven;
 		if (isRateLimited && !this.#mayDialUnproven(now)) return false;
+
 		const holdsUp = ({ isInUse, id, kind }: Entry): boolean =>
 			isInUse && id === entry.id && (isLearned || kind === "configured");
 		if (entry.id !== null && [...this.entries.values()].some(holdsUp)) return false;
+
 		if (isRateLimited) this.#unprovenDials = [...this.#unprovenDials, now].slice(-MAX_UNPROVEN_DIALS_PER_MINUTE);
 		entry.state = entry.state === "lost" ? "redialling" : "dialling";
 		entry.dialledAt = now;
@@ -397,10 +416,12 @@ export class TcpAddresses {
 	surplus(now: number, target: number): string[] {
 		const count = this.#where(({ state }) => state === "linked").length - target;
 		if (count <= 0) return [];
+
 		const configured = this.#configured;
 		const isConnected = ({ state, dialledAt }: Entry): boolean =>
 			(state === "linked" || state === "inbound") && now - dialledAt >= PROBATION_MS;
 		if (configured.length === 0 || !configured.every(isConnected)) return [];
+
 		return this.#learnedLinks.slice(0, count).map(({ address }) => address);
 	}
 
@@ -431,14 +452,17 @@ export class TcpAddresses {
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return null;
+
 		const wasLost = entry.state === "redialling";
 		const others = this.#learnedLinks;
 		this.#onReached(entry, id);
 		entry.contact = "answered";
 		entry.state = "linked";
+
 		const isTooMany = this.#where(({ state }) => state === "linked").length > this.#wantedLinks;
 		if (!isTooMany || entry.kind === "configured") return null;
 		if (wasLost && others.length + 1 < MIN_LINKS_TO_DROP_ONE) return null;
+
 		return others[0]?.address ?? null;
 	}
 
@@ -457,7 +481,9 @@ export class TcpAddresses {
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);
 		if (entry.state !== "redialling" || entry.contact !== "none" || entry.kind === "configured") return;
-		for (const other of this.lost(Infinity)) if (other.contact === "none") other.state = "spare";
+		for (const other of this.lost(Infinity)) {
+			if (other.contact === "none") other.state = "spare";
+		}
 	}
 
 	/**
@@ -499,19 +525,23 @@ export class TcpAddresses {
 	onLost(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return;
+
 		const cause = entry.history.failure?.cause;
 		const isFull = cause === "full";
 		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
 		if (!isFull && wasStable) entry.absentSince = now;
+
 		// A link within this machine ends because its user resets or stops a node, which a script may do many times.
 		const isLocal = isLoopback(parseAddress(address)?.host ?? "");
 		const hasBroken = entry.state === "linked" && cause === "unknown" && !wasStable && !isLocal;
 		const weight = now - entry.dialledAt < INSTANT_BREAK_MS ? 2 : 1;
 		entry.unstableLinks = hasBroken ? entry.unstableLinks + weight : 0;
+
 		// Forget the duplicate id, or a link to the other node with that id would make this address seem connected.
 		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
 		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
+
 		for (const other of this.#where(({ id }) => id === entry.id)) {
 			other.unstableLinks = entry.unstableLinks;
 			// The node's learned addresses wait too, or they would be dialled instead.
@@ -534,9 +564,11 @@ export class TcpAddresses {
 			const mayBePartitioned = entry.contact !== "none" && (cause === "timeout" || cause === "unreachable");
 			return mayBePartitioned ? minMs : maxMs;
 		}
+
 		if (cause === "not-a-node" || cause === "duplicate-id") {
 			return Math.min(Math.max(now - entry.absentSince, MISCONFIGURED_PAUSE_MS), maxMs);
 		}
+
 		const capMs = Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
 		const pauseMs = UNSTABLE_PAUSES_MS[Math.min(entry.unstableLinks, UNSTABLE_PAUSES_MS.length - 1)]!;
 		return Math.max(this.#random() * capMs, pauseMs);
@@ -549,8 +581,16 @@ export class TcpAddresses {
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
-		if (entry?.kind !== "configured") return void this.entries.delete(address);
-		if (entry.history.failure?.cause === "duplicate-id") return void (entry.dueAt = now + OWN_ID_PAUSE_MS);
+		if (entry?.kind !== "configured") {
+			this.entries.delete(address);
+			return;
+		}
+
+		if (entry.history.failure?.cause === "duplicate-id") {
+			entry.dueAt = now + OWN_ID_PAUSE_MS;
+			return;
+		}
+
 		const { host } = parseAddress(address)!;
 		const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), RECENT_MS);
 		entry.state = "spare";

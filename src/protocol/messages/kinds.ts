@@ -153,6 +153,7 @@ export function wireForm(message: AnyMessage): object {
 	if (!("version" in message)) return message;
 	const { version: _version, ...rest } = message;
 	if (rest.msg_type === "LEASE") return { ...rest, data: rest.data[0] };
+
 	const [want] = (rest as MessageOf<"WANT">).data;
 	const [key, from, batches] = want!;
 	// "pages" is the wire name for batches.

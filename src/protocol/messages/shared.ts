@@ -73,6 +73,7 @@ export function readHave(value: unknown): Have | undefined {
 	if (!Array.isArray(heads) || heads.length > limits.MAX_HEADS_PER_MESSAGE || !heads.every(isHead)) return undefined;
 	if (!Array.isArray(forks) || forks.length > limits.MAX_HEADS_PER_MESSAGE || !forks.every(isKey)) return undefined;
 	if ((sum !== undefined && !isCount(sum)) || (leases !== undefined && !isCount(leases))) return undefined;
+
 	// An invalid `largest` is ignored, as it is by releases that do not know the field.
 	return { heads, forks, sum, leases, version, ...(isCount(largest) && { largest }) };
 }
@@ -152,6 +153,7 @@ function readBatch(value: unknown): Batch | undefined {
 		return undefined;
 	}
 	if (!records.every(isEncodedRecord)) return undefined;
+
 	return { key, seq, prev: prev as string, time, records, sig };
 }
 
@@ -167,6 +169,7 @@ export function isRecordUpTo(maxExponent: number, wire: unknown): wire is Journa
 	if (!isCount(exponent) || exponent < 3 || exponent > maxExponent || typeof kind !== "string") {
 		return false;
 	}
+
 	if (kind === "L" || kind === "R") {
 		return wire.length === 4 && isResidue(first) && isCount(second) && second < exponent;
 	}
@@ -181,6 +184,7 @@ export function isRecordUpTo(maxExponent: number, wire: unknown): wire is Journa
 	) {
 		return false;
 	}
+
 	return second === undefined || isCount(second);
 }
 
@@ -223,9 +227,11 @@ function readSignedLease(value: unknown): SignedLease | undefined {
 	if (!isKey(key) || !isCount(number) || !isSignature(sig)) return undefined;
 	if (!isCount(seconds) || seconds > limits.MAX_LEASE_SECONDS) return undefined;
 	if (!Array.isArray(cells) || cells.length > limits.MAX_BLOCKS_PER_LEASE || !cells.every(isCount)) return undefined;
+
 	// Bounding the exponents bounds the lease's size in JSON, so that a full LEASE message always fits on one line.
 	if ((cells.at(-1) ?? 0) > limits.LARGEST_EXPONENT) return undefined;
 	if (cells.some((block, index) => block <= (cells[index - 1] ?? -1))) return undefined;
+
 	return { key, number, cells, seconds, sig };
 }
 
@@ -261,6 +267,7 @@ export function readProofPiece(value: unknown): ProofPiece | undefined {
 		return undefined;
 	}
 	if (bytes === "" && (copy === "last" || copy === "deleted")) return { hash, at, bytes, copy };
+
 	return stored === true ? { hash, at, bytes, stored } : { hash, at, bytes };
 }
 

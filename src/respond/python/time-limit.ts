@@ -54,6 +54,7 @@ export class TimeLimit {
 		this.#remainingMs -= this.#elapsedMs();
 		if (!this.#isOver) this.#dependencies.onBusy?.();
 		if (this.#remainingMs > 0) return 0;
+
 		this.#remainingMs = REPEAT_AFTER_MS;
 		this.#isOver = true;
 		return SIGINT;

@@ -63,14 +63,17 @@ export class Announcer {
 	onTimer(now: number): void {
 		const { partners, random } = this.#dependencies;
 		if (now >= this.#announcements.dueAt) this.#announceChanges(now);
+
 		if (now >= this.#antiEntropyAt) {
 			this.#antiEntropyAt = now + ANTI_ENTROPY_INTERVAL_MS;
 			this.#sendChecksum(partners.pickRandom(1, random));
 		}
+
 		if (now >= this.#finalChecksums.dueAt) {
 			this.#finalChecksums.onRun(now);
 			this.sendChecksumIfNew(partners.active());
 		}
+
 		if (now >= this.#confirmations.dueAt) {
 			this.#confirmations.onRun(now);
 			this.#sendChecksum(this.#unconfirmed);
@@ -101,12 +104,15 @@ export class Announcer {
 	#announceChanges(now: number): void {
 		const { forks, partners, random } = this.#dependencies;
 		this.#announcements.onRun(now);
+
 		const changed = [...this.#changed];
 		this.#changed.clear();
+
 		const forkedKeys = changed.map(({ key }) => key).filter((key) => forks.has(key));
 		if (forkedKeys.length > 0) {
 			this.#send(partners.active(), { heads: [], forks: forkedKeys.slice(-MAX_HEADS_PER_MESSAGE) });
 		}
+
 		for (const partner of partners.pickRandom(ANNOUNCE_FANOUT, random)) {
 			const missing = changed.filter(({ key, seq }) => !forks.has(key) && partner.heads.get(key) < seq);
 			this.#sendHeads(partner, missing);
@@ -157,6 +163,7 @@ export class Announcer {
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, random } = this.#dependencies;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
+
 		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this node has told it
 		// about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);

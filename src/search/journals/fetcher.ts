@@ -111,8 +111,11 @@ export class Fetcher {
 			if (now >= deadline) {
 				this.#unresponsive.add(request.link);
 				this.#fail(request);
-			} else this.#timeoutAt = Math.min(this.#timeoutAt, deadline);
+			} else {
+				this.#timeoutAt = Math.min(this.#timeoutAt, deadline);
+			}
 		}
+
 		this.#sendRequests(now);
 	}
 
@@ -140,6 +143,7 @@ export class Fetcher {
 			if (isVerifying) Object.assign(request, { lastSeq: request.nextSeq - 1, isMoreAnnounced: true });
 			else this.#requeue(request);
 		}
+
 		this.#unresponsive.delete(link);
 		this.#rateByLink.delete(link);
 		this.#receivingAt.delete(link);
@@ -162,9 +166,11 @@ export class Fetcher {
 			}
 			return;
 		}
+
 		this.#queueFor(key).add(key);
 		const { capacity } = this.#dependencies.table;
 		if (this.#queue.size <= capacity) return;
+
 		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a Set is slow to find
 		// its first entry after many deletions.
 		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * capacity)) this.#queue.delete(oldest);
@@ -203,6 +209,7 @@ export class Fetcher {
 		const wants = new Map<PartnerState, Want[]>();
 		for (const key of this.#keysOfRound()) {
 			if (!this.isStorageWorking) break;
+
 			this.forget(key);
 			const journal = table.find(key);
 			const nextSeq = (journal?.seq ?? 0) + 1;
@@ -215,6 +222,7 @@ export class Fetcher {
 				this.rounds.request(now);
 				continue;
 			}
+
 			const maxForUntrusted = totalInFlight < MAX_IN_FLIGHT ? MAX_IN_FLIGHT_FOR_UNTRUSTED : 1;
 			const maxInFlight = journal?.trust === "trusted" ? MAX_IN_FLIGHT_PER_LINK : maxForUntrusted;
 			const partner = this.#chooseSource(sources.filter(({ link }) => inFlightOn(link) < maxInFlight));
@@ -222,6 +230,7 @@ export class Fetcher {
 				this.#queueFor(key).add(key);
 				continue;
 			}
+
 			const { link, heads } = partner;
 			const count = Math.min(heads.get(key) + 1 - nextSeq, MAX_BATCHES_PER_WANT, maxInFlight - inFlightOn(link));
 			const request = {
@@ -298,8 +307,10 @@ export class Fetcher {
 			request.nextSeq++;
 			expected.push({ batch, request });
 		}
+
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
+
 		// Restart the timeouts of the answered requests. A peer answers in order, so also restart the timeouts of later
 		// requests on this link, unless another peer is free to answer them.
 		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
@@ -309,6 +320,7 @@ export class Fetcher {
 			const hasAlternative = sources.length > 1 && sources.some(({ link }) => !this.isReceiving(now, link));
 			if (answered.has(request) || !hasAlternative) request.activeAt = now;
 		}
+
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {
 			for (const [index, { batch, request }] of expected.entries()) {
@@ -320,11 +332,13 @@ export class Fetcher {
 
 	#onVerified(now: number, { link }: Partner, requests: ReadonlySet<Request>): void {
 		const { onJournalChanged, table, emit } = this.#dependencies;
+
 		// A request may have been abandoned while its signatures were checked.
 		const stillOpen = [...requests].filter((request) => this.#requests.get(request.key) === request);
 		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
 		this.#sendRequests(now);
 		for (const { journal } of appended) onJournalChanged(now, journal);
+
 		// The order matters. This node's own batches are stored before the "batch" output evaluates them, because
 		// evaluation may append to its journal. Other batches are stored afterwards, because evaluation may reject their
 		// key, and the rejection must reach the database before the offending batch.
@@ -354,14 +368,17 @@ export class Fetcher {
 			const { batch, verified } = checked.get(seq)!;
 			checked.delete(seq);
 			if (verified === null) return this.#reject(now, request, seq, { isSignatureValid: false });
+
 			const journal = table.admit(now, key);
 			if (journal === undefined || batch.prev !== journal.hash) {
 				return this.#reject(now, request, seq, { isSignatureValid: true });
 			}
 			if (journal.trust !== "trusted" && !table.hasRoom(now, key)) return this.forget(key);
+
 			table.advance(now, journal, seq, verified.hash, verified.bytes);
 			yield { journal, batch, hash: verified.hash };
 		}
+
 		if (seq <= lastSeq) return;
 		this.#requests.delete(key);
 		if (request.isMoreAnnounced || (partners.get(link)?.heads.get(key) ?? 0) > lastSeq) this.enqueue(key);
@@ -377,9 +394,11 @@ export class Fetcher {
 		const { key, link } = request;
 		const partner = partners.get(link);
 		this.#fail(request);
+
 		// An honest node checks a batch before it forwards it, so the partner is to blame.
 		if (!isSignatureValid) emit({ type: "bad-signature", link });
 		emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
+
 		// A signed batch that does not continue the journal suggests a fork: the key may have signed a second version of
 		// the previous batch.
 		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(now, partner, key, seq - 1);

@@ -32,10 +32,12 @@ export class ForkDetector {
 		const request = `${key} ${seq}`;
 		const { forkRequests } = partner;
 		if (this.#dependencies.forks.has(key)) return;
+
 		for (const [earlier, { at }] of forkRequests) {
 			if (now - at < REQUESTS_PER_LINK.withinMs) break;
 			forkRequests.delete(earlier);
 		}
+
 		if (forkRequests.has(request) || forkRequests.size >= REQUESTS_PER_LINK.max) return;
 		forkRequests.set(request, { at: now, isPending: true });
 		this.#dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
@@ -94,8 +96,10 @@ export class ForkDetector {
 	#addFork(now: number, fork: Fork): void {
 		const { stopFetching, forks, table, onJournalChanged, emit } = this.#dependencies;
 		stopFetching(fork.key);
+
 		const journal = table.admit(now, fork.key);
 		if (journal === undefined) return;
+
 		forks.set(fork.key, fork);
 		emit({ type: "store", change: { forks: [fork] }, isDurable: false });
 		table.addBytes(now, journal, forkBytes(fork));

@@ -75,11 +75,13 @@ export class ForkedJournals {
 			}
 			this.#download = this.#nextDownload();
 		}
+
 		const download = this.#download;
 		if (download === undefined) return;
 		if (partners.get(download.partner.link) === undefined) return this.#end(download);
 		if (now < download.requestAt) return;
 		if (download.timeouts++ >= MAX_TIMEOUTS) return this.#end(download);
+
 		download.received = [];
 		download.requestAt = now + WANT_TIMEOUT_MS;
 		emit({ type: "send", to: [download.partner], payload: { msg_type: "WANT", data: [wantOf(download)] } });
@@ -89,6 +91,7 @@ export class ForkedJournals {
 	onResult(from: Partner, batches: readonly Batch[]): void {
 		const download = this.#download;
 		if (download?.partner.link !== from.link) return;
+
 		const { received } = download;
 		const [key, firstSeq, count] = wantOf(download);
 		for (const batch of batches) {
@@ -148,10 +151,12 @@ export class ForkedJournals {
 			emit({ type: "bad-signature", link: partner.link });
 			return this.#end(download);
 		}
+
 		// Require an unbroken hash chain. By mixing batches of different branches, a partner could make a branch seem
 		// complete.
 		const isChain = hashes.every((hash, index) => hash === (received[index + 1]?.prev ?? download.hash ?? hash));
 		if (!isChain) return this.#end(download);
+
 		emit({ type: "former-batches", batches: received });
 		const headHash = download.headHash ?? answers.at(-1)!.hash;
 		const { seq, prev } = received[0]!;
@@ -159,6 +164,7 @@ export class ForkedJournals {
 			this.#downloadedHeads.add(headHash);
 			return this.#end(download);
 		}
+
 		this.#download = { ...download, headHash, seq: seq - 1, hash: prev, received: [], requestAt: now, timeouts: 0 };
 	}
 

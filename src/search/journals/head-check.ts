@@ -56,6 +56,7 @@ export class HeadCheck {
 		const { seq } = table.own;
 		const isFirstPartner = !this.#hasPartner && partners.active().length > 0;
 		if (isFirstPartner || seq > this.#lastSeq) this.#endsAt = now + ANSWER_MS;
+
 		this.#hasPartner ||= isFirstPartner;
 		this.#lastSeq = seq;
 		this.isWaiting = now < this.#endsAt + this.#deliveryMs(now);

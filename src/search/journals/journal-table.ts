@@ -110,6 +110,7 @@ export class JournalTable {
 			this.#byKey.set(key, entry);
 			this.#byNumber[number] = entry;
 		}
+
 		entry.lastSeenAt = now;
 		return entry;
 	}
@@ -140,6 +141,7 @@ export class JournalTable {
 		entry.bytes += bytes;
 		if (entry.trust === "trusted") this.#trustedBytes += bytes;
 		else this.#untrustedBytes += bytes;
+
 		const isLarge = entry.bytes >= UNTHROTTLED_BYTES_PER_KEY || this.#trustedBytes >= UNTHROTTLED_BYTES;
 		// This node's journal is never throttled: if it was lost, all of it must be fetched before the node can write
 		// again.
@@ -186,10 +188,12 @@ export class JournalTable {
 		let keysToFree = toFree(this.size + newKeys, this.capacity);
 		let bytesToFree = toFree(this.#untrustedBytes + newBytes, (MAX_UNTRUSTED_BYTES * this.capacity) / MAX_JOURNALS);
 		if (keysToFree === 0 && bytesToFree === 0) return [];
+
 		const rankOf = (journal: Journal): number => (journal.trust === "rejected" ? 0 : 1 + Number(isConfirmed(journal)));
 		const evictable = [...this.#byKey.values()].filter(({ trust }) => trust !== "trusted");
 		const ranked = evictable.map((journal) => ({ journal, rank: rankOf(journal) }));
 		ranked.sort((a, b) => a.rank - b.rank || a.journal.lastSeenAt - b.journal.lastSeenAt);
+
 		const chosen: Journal[] = [];
 		for (const { journal } of ranked) {
 			if (keysToFree <= 0 && bytesToFree <= 0) break;
@@ -197,6 +201,7 @@ export class JournalTable {
 			keysToFree--;
 			bytesToFree -= journal.bytes;
 		}
+
 		return chosen;
 	}
 
@@ -205,6 +210,7 @@ export class JournalTable {
 		const lastSeq = journal.trust === "rejected" ? Number.POSITIVE_INFINITY : journal.seq;
 		const pausedUntil = now + (1_000 * journal.bytes) / REFETCHED_BYTES_PER_SECOND;
 		if (lastSeq > 0) this.#deleted.set(journal.key, { seq: lastSeq, pausedUntil });
+
 		dropOldest(this.#deleted, MAX_REMEMBERED_DELETIONS);
 		this.#untrustedBytes -= journal.bytes;
 		this.#byKey.delete(journal.key);

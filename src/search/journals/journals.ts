@@ -59,6 +59,7 @@ export class Journals {
 		this.#dependencies = dependencies;
 		this.table = new JournalTable(ownKey, dependencies.capacity);
 		this.partners = new Partners(this.table);
+
 		const common: Common = {
 			...dependencies,
 			table: this.table,
@@ -76,6 +77,7 @@ export class Journals {
 			investigateFork: (now, partner, key, seq) => this.forkDetector.investigate(now, partner, key, seq),
 			isRecovering: () => this.#isRecovering,
 		});
+
 		this.writer = new Writer({ ...common, isRecovering: () => this.#isRecovering });
 		this.recovery = new Recovery({
 			...common,
@@ -165,6 +167,7 @@ export class Journals {
 	restore(now: number, stored: StoredJournals): void {
 		// Raise the capacity if necessary, so that all stored journals fit. An earlier run may have had a higher limit.
 		this.table.capacity = Math.max(this.table.capacity, stored.journals.length + 1);
+
 		// Date the stored batches in the distant past, so that they don't count towards the limit on how fast a journal may
 		// grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
@@ -172,12 +175,14 @@ export class Journals {
 			const journal = this.table.admit(0, key);
 			if (journal !== undefined) this.table.advance(longAgo, journal, seq, hash, bytes);
 		}
+
 		for (const fork of stored.forks) {
 			this.forks.set(fork.key, fork);
 			const journal = this.table.admit(0, fork.key);
 			// If the journal has batches, its stored size already includes the fork proof.
 			if (journal?.seq === 0) this.table.addBytes(longAgo, journal, forkBytes(fork));
 		}
+
 		this.#forkedJournals.formerKeys = stored.formerKeys ?? [];
 		this.#mayBeBackup = stored.mayBeBackup === true && !stored.needsRecovery;
 		if (stored.journals.some(({ key }) => key !== this.table.own.key)) this.expectPartner(now);
@@ -215,6 +220,7 @@ export class Journals {
 		if (now >= this.server.timerAt) this.server.serve(now);
 		if (now >= this.recovery.timerAt) this.recovery.onTimer(now);
 		if (now >= this.#headCheck.timerAt) this.#headCheck.onTimer(now);
+
 		// Don't republish results from former keys until this node's journal is recovered: the missing batches may already
 		// contain them.
 		if (!this.#isRecovering) this.#forkedJournals.onTimer(now);
@@ -246,6 +252,7 @@ export class Journals {
 			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
 			this.#deliveredToFormerPartners = Math.max(this.deliveredSeq, partner.confirmedSeq);
 		}
+
 		this.partners.remove(link);
 		this.server.onUnlinked(link);
 		this.fetcher.onUnlinked(now, link);
@@ -276,8 +283,10 @@ export class Journals {
 		const { announcer, fetcher, forkDetector, table } = this;
 		const partner = this.partners.get(from.link);
 		if (partner === undefined) return;
+
 		const isFirstHave = !partner.isActive;
 		this.partners.onHave(partner, have);
+
 		for (const [key, seq, hashPrefix] of have.heads) {
 			const journal = table.find(key);
 			if (journal?.trust === "rejected" || this.forks.has(key)) continue;
@@ -288,14 +297,21 @@ export class Journals {
 				forkDetector.investigate(now, partner, key, seq);
 			}
 		}
+
 		// Batch number 0 stands for the proof of a fork.
-		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(now, partner, key, 0);
+		for (const key of have.forks) {
+			if (table.wantsForkProof(key)) forkDetector.investigate(now, partner, key, 0);
+		}
+
 		if (have.sum === table.checksum) {
 			// The checksum covers this node's own journal, so a peer with the same checksum has all of it.
 			partner.heads.raise(table.own.key, table.own.seq);
 			announcer.sendChecksumIfNew([partner]);
 			if (isFirstHave) announcer.announceUntrusted(partner);
-		} else if (have.sum !== undefined) announcer.onChecksumMismatch(partner, have.heads);
+		} else if (have.sum !== undefined) {
+			announcer.onChecksumMismatch(partner, have.heads);
+		}
+
 		fetcher.rounds.request(now);
 		this.recovery.onHave(now);
 	}
@@ -319,12 +335,14 @@ export class Journals {
 	#makeRoom(now: number, newKeys: number, newBytes: number): void {
 		const journals = this.table.chooseEvictions(newKeys, newBytes, this.#dependencies.isConfirmed);
 		if (journals.length === 0) return;
+
 		for (const journal of journals) {
 			this.fetcher.forget(journal.key);
 			this.forks.delete(journal.key);
 			this.announcer.forget(journal);
 			this.table.delete(now, journal);
 		}
+
 		this.#dependencies.emit({ type: "deleted", journals });
 		this.#dependencies.emit({ type: "store", change: { dropKeys: journals.map(({ key }) => key) }, isDurable: false });
 	}

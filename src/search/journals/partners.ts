@@ -82,6 +82,7 @@ export class Partners {
 		partner.checksum = sum ?? partner.checksum;
 		partner.heads.makeRoom(heads.length, Math.max(MIN_UNKNOWN_KEYS, this.#table.capacity / this.#byLink.size));
 		for (const [key, seq] of heads) partner.heads.set(key, seq);
+
 		const { own, checksum } = this.#table;
 		const ownHead = heads.find(([key]) => key === own.key);
 		partner.confirmedSeq = sum === checksum ? own.seq : (ownHead?.[1] ?? partner.confirmedSeq);
@@ -106,7 +107,9 @@ export class Partners {
 	active(): readonly PartnerState[] {
 		if (this.#active !== null) return this.#active;
 		const byPeer = new Map<number, PartnerState>();
-		for (const partner of this.#byLink.values()) if (partner.isActive) byPeer.set(partner.peer, partner);
+		for (const partner of this.#byLink.values()) {
+			if (partner.isActive) byPeer.set(partner.peer, partner);
+		}
 		this.#active = [...byPeer.values()];
 		return this.#active;
 	}
@@ -156,8 +159,9 @@ class Heads {
 		if (journal !== undefined) {
 			this.#byUnknownKey.delete(key);
 			this.#byJournal.set(journal, seq);
-		} else if (!this.#table.isNew(key, seq)) this.#byUnknownKey.delete(key);
-		else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < this.#maxUnknownKeys) {
+		} else if (!this.#table.isNew(key, seq)) {
+			this.#byUnknownKey.delete(key);
+		} else if (this.#byUnknownKey.has(key) || this.#byUnknownKey.size < this.#maxUnknownKeys) {
 			this.#byUnknownKey.set(key, seq);
 		}
 	}

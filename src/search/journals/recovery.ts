@@ -65,30 +65,38 @@ export class Recovery {
 	onTimer(now: number): void {
 		const { table, partners, isStorageWorking, onRecovered, emit } = this.#dependencies;
 		const { key, seq } = table.own;
+
 		// Extend the deadlines by any time that the node spent suspended, since it could fetch nothing then.
 		const lostMs = now - this.timerAt > MAX_POLL_DELAY_MS ? now - this.timerAt : 0;
 		this.#waitingSince = Math.min(now, this.#waitingSince + lostMs);
 		if (this.#quietSince !== null) this.#quietSince = Math.min(now, this.#quietSince + lostMs);
+
 		if (seq !== this.#lastSeq || !isStorageWorking()) {
 			this.#waitingSince = now;
 			if (this.#quietSince !== null) this.#quietSince = now;
 		}
+
 		this.#lastSeq = seq;
 		this.timerAt = now + POLL_INTERVAL_MS;
+
 		if (this.#quietSince === null) {
 			if (now - this.#waitingSince < this.#dependencies.timing.firstPeerMs) return;
 			this.timerAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
+
 		this.#noteAnnouncements();
+
 		// Without a connected partner, silence does not show that the journal is complete, so start the wait again.
 		if (partners.active().length === 0) {
 			this.#quietSince = null;
 			return this.start(now);
 		}
+
 		if (seq < this.#announcedSeq && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
 		if (now - this.#quietSince < this.#dependencies.timing.recoveryQuietMs) return;
+
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;
 		this.timerAt = Number.POSITIVE_INFINITY;

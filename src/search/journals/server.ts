@@ -48,6 +48,7 @@ export class Server {
 	onWant(now: number, from: Partner, newWants: readonly Want[]): void {
 		const { table, forks } = this.#dependencies;
 		const requests = this.#requestsOf(from);
+
 		// Batch number 0 stands for the proof of a fork.
 		const available = newWants.filter(([key, seq]) =>
 			seq === 0 ? forks.has(key) : seq <= (table.find(key)?.seq ?? 0),
@@ -114,6 +115,7 @@ export class Server {
 			if (fork !== undefined) this.#send(now, to, { msg_type: "RESULT", data: fork.batches }, forkBytes(fork));
 			return;
 		}
+
 		this.#isReading = true;
 		if (wants.length > 0) {
 			this.#enqueue({ to, wants: [], pieces });
@@ -135,8 +137,11 @@ export class Server {
 			// Assume that the peer now has the batches sent from this node's own journal. That is safe, because every
 			// checksum message announces that journal again. Don't assume it for other journals: the peer ignores batches
 			// that arrive late, and would then need another announcement.
-			for (const { key, seq } of batches) if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
+			for (const { key, seq } of batches) {
+				if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
+			}
 		}
+
 		this.serve(now);
 	}
 

@@ -137,8 +137,10 @@ export class Writer {
 		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time, records };
 		const text = batchText(unsigned);
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
+
 		this.timerAt = this.#pending.length > 0 ? now + this.#dependencies.timing.batchMs : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
+
 		// If pending records were stored unsigned, update that list in the same transaction, so that it no longer includes
 		// the records just signed.
 		const unwritten = this.#saved.length > 0 ? this.#markSaved(now) : {};

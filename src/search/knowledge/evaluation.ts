@@ -94,8 +94,10 @@ export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
 export function disputeOf(exponent: number, residues: readonly Entry[], evaluator: Evaluator): DisputeKind | null {
 	const disagree = (some: readonly Entry[]): boolean => hasConflict(some) && keysOf(some).length > 1;
 	if (!disagree(residues) || certainOf(exponent, residues, evaluator).length > 0) return null;
+
 	const trusted = residues.filter(evaluator.isTrusted);
 	if (!disagree(trusted)) return "untrusted";
+
 	// Count only the nodes that ran the kind of test (LL or PRP) whose residues conflict. If the dispute is about whether
 	// the number is prime, count them all.
 	const ofDisputedKinds = [LL, PRP].map((kind) => trusted.filter((entry) => entry.kind === kind)).filter(disagree);

@@ -89,10 +89,12 @@ export class Chunk {
 	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0 || (this.#checked?.start === start && this.#checked.end === end)) return 0;
+
 		let index = this.states.indexOf(UNCHECKED, Math.max(0, this.index(start)));
 		for (; index >= 0 && index < this.index(end); index = this.states.indexOf(UNCHECKED, index + 1)) {
 			this.set(index, hasSmallFactor(this.exponent(index)) ? SMALL_FACTOR : OPEN);
 		}
+
 		this.#checked = { start, end };
 		return count - this.counts[UNCHECKED]!;
 	}
@@ -156,10 +158,12 @@ export class ExponentStates {
 	 */
 	set(exponent: number, evaluated: number): number {
 		if (exponent % 2 === 0) return NOT_PRIME;
+
 		const chunk = this.chunkOf(exponent);
 		const index = chunk.index(exponent);
 		const before = chunk.states[index]!;
 		if (before === NOT_PRIME || before === evaluated) return before;
+
 		const after = stateToStore(exponent, before, evaluated);
 		chunk.set(index, after);
 		return after;
@@ -197,10 +201,15 @@ export class ExponentStates {
 			const chunk = this.#chunks.get(start);
 			const low = Math.max(from, start);
 			const high = Math.min(to, start + CHUNK_WIDTH);
-			if (chunk === undefined) expected += expectedCandidates(low, high);
-			else if (high - low === CHUNK_WIDTH) for (const [state, count] of chunk.counts.entries()) counts[state]! += count;
-			else for (let i = chunk.index(low), end = chunk.index(high); i < end; i++) counts[chunk.states[i]!]!++;
+			if (chunk === undefined) {
+				expected += expectedCandidates(low, high);
+			} else if (high - low === CHUNK_WIDTH) {
+				for (const [state, count] of chunk.counts.entries()) counts[state]! += count;
+			} else {
+				for (let i = chunk.index(low), end = chunk.index(high); i < end; i++) counts[chunk.states[i]!]!++;
+			}
 		}
+
 		return {
 			open: Math.round(counts[OPEN]! + counts[UNCHECKED]! * shareWithoutFactor(to) + expected),
 			tested: counts[TESTED]!,
@@ -218,6 +227,7 @@ export class ExponentStates {
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
 		if (highest === null || highest < blockOf(frontier).end) return [];
+
 		const low = blockOf(frontier).start;
 		const high = blockOf(highest).start;
 		const gaps: Block[] = [];
@@ -229,6 +239,7 @@ export class ExponentStates {
 				isInGap = block.isOpen;
 			}
 		}
+
 		return gaps.slice(0, limit);
 	}
 
@@ -282,9 +293,11 @@ function shareWithoutFactor(exponent: number): number {
  */
 function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block & { readonly isOpen: boolean })[] {
 	if (chunk === undefined) return [{ start, end, isOpen: true }];
+
 	// An exponent with a small factor never gets a result, so until it is checked it would make a finished block a gap.
 	if (chunk.resolvedCount > 0) chunk.trySmallFactors({ start, end });
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
+
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
 		// States are numbered so that a block's highest state tells enough: from FACTORED up the block has a result or an
@@ -292,6 +305,7 @@ function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block 
 		const maxState = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
 		if (maxState >= FACTORED) blocks.push({ ...block, isOpen: maxState >= UNCHECKED });
 	}
+
 	return blocks;
 }
 
@@ -299,6 +313,7 @@ function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block 
 function sieve(start: number): Uint8Array {
 	const states = new Uint8Array(CHUNK_WIDTH / 2).fill(UNCHECKED);
 	if (start === 0) states[0] = NOT_PRIME;
+
 	for (const prime of ODD_PRIMES) {
 		const square = prime * prime;
 		if (square >= start + CHUNK_WIDTH) break;
@@ -307,6 +322,7 @@ function sieve(start: number): Uint8Array {
 		if (multiple % 2 === 0) multiple += prime;
 		for (let index = (multiple - start - 1) / 2; index < states.length; index += prime) states[index] = NOT_PRIME;
 	}
+
 	return states;
 }
 

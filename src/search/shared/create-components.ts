@@ -76,6 +76,7 @@ export function createParts(
 		isRetired: (key) => mistakes.isRetired(key),
 		isReservedByOthers: (now, exponent) => scheduler.reservations.rivalsOf(now, exponent).length > 0,
 	});
+
 	const tests = new RunningTests(common);
 	const scheduler: Scheduler = new Scheduler({
 		...common,
@@ -90,6 +91,7 @@ export function createParts(
 		leases: scheduler.leases,
 		isTestedHere: (exponent) => evidence.isTestedHere(exponent),
 	});
+
 	const hasWork = (key: number): boolean => scheduler.leases.active.has(key) || scheduler.reservations.hasAny(key);
 	const proofs: Proofs = new Proofs({
 		...common,

@@ -34,6 +34,7 @@ export class RestoredNotices {
 	#shorten(): void {
 		const share = fairShare([...this.byKey.values()].map(({ length }) => length));
 		this.#count = 0;
+
 		for (const [key, notices] of this.byKey) {
 			const current = currentReservations(notices);
 			const length = this.#trustedKeys.has(key) ? Math.max(share, current.length) : share;

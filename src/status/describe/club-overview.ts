@@ -36,16 +36,19 @@ export function clubSummary(state: ShownState, now: number | null) {
 	const { left, is_left_exact: isExact, settled, listed, on_others_word: unverified } = state.search;
 	const { factored, tested, double_checked: twice, primes, disputed } = settled;
 	const done = factored + tested + twice + primes;
+
 	const kinds = `${formatCount(factored)} factored, ${formatCount(tested + twice)} composite, ${formatCount(primes)} prime`;
 	const facts: Fact[] = [primesFact(state), { label: "Done", text: formatCount(done), detail: kinds }];
 	if (left !== null) facts.push({ label: "Left", text: `${isExact ? "" : "about "}${formatCount(left)}` });
 	if (disputed > 0) facts.push({ label: "Disputed", text: formatCount(disputed) });
 	if (left !== null) facts.push({ label: "Expected end", text: describeEnd(state, now) });
 	facts.push(unreportedFact(state));
+
 	const notes: string[] = [];
 	if (unverified > 0) {
 		notes.push(`This node has accepted ${formatCount(unverified)} of the results without verifying them.`);
 	}
+
 	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
 	return { title: `Exponents ${describeRange(state.search, formatCount)}`, share: shareDone(done, left), facts, notes };
 }
@@ -65,9 +68,11 @@ function primesFact({ hunt, search }: ShownState): Fact {
 		const remarks = [...(finder === null ? [] : [label ?? finder]), ...(isVerified ? [] : ["not verified here"])];
 		named.set(exponent, remarks.length === 0 ? "" : ` (${remarks.join(", ")})`);
 	}
+
 	const shown = [...named].sort(([a], [b]) => b - a).slice(0, MAX_NAMED_PRIMES);
 	const count = Math.max(named.size, search.settled.primes);
 	if (shown.length === 0) return { label: "Primes", text: count === 0 ? "none" : formatCount(count) };
+
 	const list = shown.map(([exponent, remarks]) => `M${exponent}${remarks}`).join(", ");
 	return { label: "Primes", text: count > shown.length ? `${list} and ${count - shown.length} more` : list };
 }
@@ -87,15 +92,18 @@ function unreportedFact({ hunt }: ShownState): Fact {
 function describeEnd({ club, search }: ShownState, now: number | null): string {
 	if (search.left === 0) return "the range is done";
 	if (now === null || club == null) return "unknown";
+
 	const hasMemberThatIs = (wanted: string): boolean =>
 		club.members.some(
 			({ machines, other_range: range }) => range === null && machines.some(({ activity }) => activity === wanted),
 		);
+
 	if (club.ends === null) {
 		if (hasMemberThatIs("working") || search.proof_checks.length > 0) return "not measured yet";
 		// A leaving member still finishes its tests.
 		return hasMemberThatIs("leaving") ? "unknown: no member takes new work" : "unknown: nobody is working on it";
 	}
+
 	const end = formatEstimate(club.ends, now) ?? "unknown";
 	return club.is_first_guess ? `${end} (rough estimate)` : end;
 }
@@ -137,6 +145,7 @@ function describeContact(member: ClubMember, startedAt: number, now: number | nu
 	if (isOwn) return "this node";
 	if (isConnected && now !== null) return "connected";
 	if (lastContact === null) return "unknown";
+
 	// The member may have been running while this node was not.
 	const time = `${formatTime(lastContact)}${lastContact < startedAt ? " or later" : ""}`;
 	return now === null ? time : `${time} (${formatDuration(Math.max(0, now - lastContact))} ago)`;
@@ -148,6 +157,7 @@ export function reservationTable({ club, search }: ShownState, now: number | nul
 	const place = search.workers > 0 ? "here" : "on a machine with workers";
 	const working = reservations.filter(({ activity }) => activity === "working");
 	const inProgress = new Set([...search.testing, ...search.proof_checks, ...working].map(({ exponent }) => exponent));
+
 	// Don't suggest --take-over for a silent cluster job, which may only be waiting in its scheduler's queue.
 	const abandoned = reservations
 		.filter(({ last_contact: at }) => now !== null && at !== null && now - at >= ABANDONED_AFTER_SECONDS)

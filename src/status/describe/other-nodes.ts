@@ -12,6 +12,7 @@ export function otherReservations(reporter: ShownState, states: readonly ShownSt
 		const { key, exponent } = reservation;
 		const node = states.find((state) => key !== "" && state.key.startsWith(key));
 		if (node?.search.testing.some((test) => test.exponent === exponent) === true) return [];
+
 		const isConnected = key !== "" && [...reporter.ways.values()].some((link) => link.key.startsWith(key));
 		const label = (node ?? reporter.members?.find((member) => member.key === key))?.label;
 		return { ...reservation, isConnected, holder: label || nameOf(key) };

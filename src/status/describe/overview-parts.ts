@@ -34,6 +34,7 @@ export function formatDuration(seconds: number): string {
 	if (seconds < 90) return `${Math.round(seconds)} s`;
 	if (seconds < 5_400) return `${Math.round(seconds / 60)} min`;
 	if (seconds < 172_800) return `${Math.round(seconds / 3_600)} h`;
+
 	return `${Math.round(seconds / 86_400)} days`;
 }
 

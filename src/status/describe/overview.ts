@@ -68,6 +68,7 @@ function testRows(state: ShownState, now: number | null): OverviewRow[] {
 	const isPaused = hunt?.paused != null;
 	const tone = isPaused || now === null ? "idle" : "good";
 	const numberOf = (exponent: number, isCheck: boolean): string => `M${exponent}${isCheck ? " (check)" : ""}`;
+
 	// While paused, don't list a "tuning" test as running: that is how a test is reported when the pause kept it from
 	// starting.
 	const running = search.testing.filter(({ step }) => !isPaused || step !== "tuning");
@@ -99,9 +100,11 @@ function describeEnd(
 	if (now === null || test.step === "waiting") return "unknown";
 	if (hunt?.paused != null) return "unknown while paused";
 	if (!hasEstimate(test)) return "not measured yet";
+
 	const hoursPerDay = hunt?.hours_per_day ?? 24;
 	const end = formatEstimate(now + (test.to_go * 24) / hoursPerDay, now, { isDayOnly: hoursPerDay < 24 });
 	if (end === null) return "unknown";
+
 	const hours = hoursPerDay < 24 ? `, at ${hoursPerDay} h a day` : "";
 	// Mark an estimate made during trial factoring (TF) as rough. Trial factoring says little about the speed of the
 	// squarings, which take nearly all the time.

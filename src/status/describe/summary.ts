@@ -39,10 +39,12 @@ export function describeActivity(
 		const leaving = hunt.is_leaving ? ", and will leave once its current tests finish" : "";
 		return says(`is paused (${hunt.paused})${leaving}`, `paused: ${hunt.paused}`);
 	}
+
 	if (hunt?.exit_waits_for != null) {
 		const brief = hunt.is_leaving ? "leaving" : "waiting to exit";
 		return says(`will ${hunt.is_leaving ? "leave" : "exit"}, but is waiting for ${hunt.exit_waits_for}`, brief);
 	}
+
 	if (hunt?.is_leaving === true) {
 		// With --stay-after-leave, a node remains in this state after its last test.
 		const hasTests = search.testing.length > 0 || hunt.begun.length > 0;
@@ -51,6 +53,7 @@ export function describeActivity(
 			"leaving",
 		);
 	}
+
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {
 		// A node without a key is a user's own program in a cluster, so we cannot tell whether it is searching.
@@ -62,13 +65,16 @@ export function describeActivity(
 	if (search.frontier === null && reported.has("search.frontier")) {
 		return says("has nothing left to test in its range", "nothing left to test");
 	}
+
 	if (search.next_look !== null) {
 		return says(`will search again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
 	}
+
 	// Infer short tests from the search position and the test rate, because they finish too quickly to appear in
 	// `testing`.
 	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
 	if (hasShortTests) return says("is searching", "short tests");
+
 	return says("has no test running", "no test running");
 }
 
@@ -114,10 +120,12 @@ export function labelOf(state: ShownState, id: number): string {
 	if (id === state.id) return state.label;
 	const reported = state.labels?.find((each) => each.id === id)?.label;
 	if (reported) return reported;
+
 	// Older nodes report labels only in `members`. Look the member up by the link's key, since a retired key may have had
 	// the same id.
 	const link = state.ways.get(id);
 	const member = state.members?.find(({ key }) => key === link?.key.slice(0, 8));
 	if (link !== undefined && link.name !== "") return nodeLabel(id, link.name);
+
 	return member?.label || nodeLabel(id, nameOfPeer(state, id) ?? "");
 }

@@ -75,6 +75,7 @@ export class AddressTranslator {
 	 */
 	async openProxy(id: number, mustEqualId = false): Promise<void> {
 		if (this.#proxyPorts.has(id)) return;
+
 		// Reserve the entry immediately, so that a second call does not open another proxy meanwhile.
 		this.#proxyPorts.set(id, id);
 		const server = createServer((socket) => this.#onProxyConnection(id, socket.unref())).unref();
@@ -82,6 +83,7 @@ export class AddressTranslator {
 			if (mustEqualId) throw error;
 			await once(server.listen(0, "127.0.0.1"), "listening");
 		});
+
 		const { port } = server.address() as AddressInfo;
 		this.#proxyPorts.set(id, port);
 		this.#idsByProxyPort.set(port, id);
@@ -109,6 +111,7 @@ export class AddressTranslator {
 			this.#register(connection, { link, from: to, to: from });
 			return this.#forwardLines(connection, from);
 		}
+
 		const connection = this.#connections.get(`${link} ${to}`);
 		if (connection === undefined) return;
 		if (event.type === "hangs up") {
@@ -116,6 +119,7 @@ export class AddressTranslator {
 			connection.socket.end();
 			return;
 		}
+
 		const text = replaceIds(event.text, (id) => (id === to ? this.#programPorts.get(to)! : this.proxyPortOf(id)));
 		connection.socket.write(`${text}\n`);
 		connection.freeReplies++;
@@ -170,6 +174,7 @@ export class AddressTranslator {
 	#identify(connection: Connection, peer: number, line: string): void {
 		const port = Number(FORWARDER.exec(line)?.[1]);
 		if (Number.isNaN(port)) return;
+
 		const id = [...this.#programPorts].find(([, programPort]) => programPort === port)?.[0];
 		if (id !== undefined) {
 			const ends = { link: id * LINK_NUMBERS_PER_NODE + this.#dialCount++, from: id, to: peer };
@@ -177,9 +182,11 @@ export class AddressTranslator {
 			this.#register(connection, ends);
 			return this.#options.sendToRelay({ type: "dials", ...ends });
 		}
+
 		if (!this.#reportedWrongPorts.has(port)) {
 			this.#options.warn(`a program uses the id ${port} instead of its assigned {port}, so its messages are ignored`);
 		}
+
 		this.#reportedWrongPorts.add(port);
 		connection.socket.destroy();
 	}

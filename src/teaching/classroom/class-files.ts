@@ -55,7 +55,9 @@ export class ClassFiles {
 
 	/** Schedules a save, and ignores errors: a folder that cannot be written to must not end the class. */
 	saveSoon(): void {
-		this.#timer ??= setTimeout(() => void this.save().catch(() => {}), SAVE_DELAY_MS);
+		this.#timer ??= setTimeout(() => {
+			this.save().catch(() => {});
+		}, SAVE_DELAY_MS);
 	}
 
 	/** Resolves when all changes so far are on the disk. */

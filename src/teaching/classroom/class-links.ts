@@ -36,5 +36,6 @@ export function planLinks({ students, builtIn, informed, links }: ClassSnapshot)
 		}
 		plan.set(id, [...new Set(peers.filter((peer) => peer !== undefined))]);
 	}
+
 	return plan;
 }

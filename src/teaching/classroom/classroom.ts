@@ -125,6 +125,7 @@ export class Classroom {
 				if (student !== null && message !== null) return this.#handleMessage(student, message);
 				if (hasAskedToJoin) return;
 				if (message?.type !== "joins") return connection.close();
+
 				hasAskedToJoin = true;
 				this.#pending.leave(connection);
 				void this.#queueJoin(connection, message).then((joined) => (student = joined));
@@ -145,6 +146,7 @@ export class Classroom {
 		await Promise.all(
 			this.#roster.studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []),
 		);
+
 		const joined = this.#joinQueue.then(() => this.#join(connection, identity));
 		this.#joinQueue = joined;
 		return joined;
@@ -157,8 +159,10 @@ export class Classroom {
 	async #join(connection: StudentConnection, identity: Identity): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
 		if (!connection.isOpen) return null;
+
 		const returning = this.#roster.findReturning(identity);
 		await closePreviousConnection(returning);
+
 		// Reuse a returning student's node, or add a new one. The old node is gone if the class was restarted on other
 		// ports.
 		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
@@ -166,6 +170,7 @@ export class Classroom {
 			connection.refuse("the class is full");
 			return null;
 		}
+
 		const student = returning ?? this.#roster.add(newRecord(this.#roster.uniqueName(identity.name)));
 		Object.assign(student.record, { id, key: identity.key, ended: "" });
 		student.connection = connection;
@@ -174,6 +179,7 @@ export class Classroom {
 		void connection.closed.then(
 			() => student.connection === connection && student.condition !== "ended" && this.#setCondition(student, "away"),
 		);
+
 		startNode(id);
 		this.#files.saveSoon();
 		return student;
@@ -186,6 +192,7 @@ export class Classroom {
 	start(id: number, peers: readonly number[], { onHeld }: Partial<NodeEvents>): Program | null {
 		const student = this.#roster.ownerOf(id);
 		if (student === undefined) return null;
+
 		const { relay, nodes } = this.#options;
 		const { connection } = student;
 		const node = relay.join(id, student.record.name, (event) => connection?.send(event), onHeld);
@@ -198,12 +205,17 @@ export class Classroom {
 			peers: student.isManaged ? [] : peers,
 			others: nodes().filter((other) => other !== id),
 		});
-		for (const other of this.#roster.all) if (other !== student) other.connection?.send({ type: "meet", id });
+
+		for (const other of this.#roster.all) {
+			if (other !== student) other.connection?.send({ type: "meet", id });
+		}
+
 		const kill = (): boolean => {
 			const wasOpen = connection?.isOpen === true;
 			connection?.close();
 			return wasOpen;
 		};
+
 		// A student's node ends when the student's connection closes. If the student is not connected, the node ends
 		// immediately, since only the student can start its program.
 		const ended = Promise.resolve(connection?.closed).then(() => {
@@ -222,6 +234,7 @@ export class Classroom {
 
 	#handleMessage(student: Student, message: Partial<StudentMessage>): void {
 		const { record } = student;
+
 		if (message.type === "listens") {
 			student.connection?.listening.resolve(true);
 			record.ended = "";
@@ -229,12 +242,14 @@ export class Classroom {
 		} else if (message.type === "passes") {
 			const [earlierRule, now] = [record.next, Date.now() / 1_000];
 			recordResult(record, message, now);
+
 			// Restart the clock when the student moves on to another rule: the dashboard shows the time spent on the current
 			// one.
 			if (record.next !== earlierRule) student.since = now;
 			if (student.node !== null && !student.isManaged) {
 				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";
 			}
+
 			this.#setCondition(student, "judged");
 			this.#reportChange();
 			this.#files.saveSoon();
@@ -248,8 +263,9 @@ export class Classroom {
 			record.ended = textOf(message.words, 2_000);
 			this.#setCondition(student, "ended");
 			this.#files.saveSoon();
-		} else if (message.type === "floods") this.#setCondition(student, "flooding");
-		else if (isLinkEvent(message)) {
+		} else if (message.type === "floods") {
+			this.#setCondition(student, "flooding");
+		} else if (isLinkEvent(message)) {
 			const isWithinLimit = this.#options.relay.handleEvent({ ...message, from: record.id });
 			if (!isWithinLimit) this.#setCondition(student, "flooding");
 		}
@@ -268,6 +284,7 @@ export class Classroom {
 			informed: new Set(nodes.filter(({ largest }) => largest.exponent >= this.#largestAtLastPlan).map(({ id }) => id)),
 			links,
 		});
+
 		this.#largestAtLastPlan = Math.max(...nodes.map(({ largest }) => largest.exponent));
 		for (const { record, connection } of managed) connection?.send({ type: "peers", peers: plan.get(record.id)! });
 	}

@@ -55,6 +55,7 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 	child.once("error", (error) => {
 		error.message = problem ?? `${error.message}: check that ${file} is installed and built for this system`;
 	});
+
 	child.kill = (signal) => signalGroup(child, signal as NodeJS.Signals);
 	child.once("exit", () => child.kill("SIGKILL"));
 	if (child.pid !== undefined && !IS_WINDOWS) startWatchdog(child);

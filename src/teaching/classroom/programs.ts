@@ -59,9 +59,11 @@ export class Programs {
 			if (!reportedFloods.has(id)) warn(`node ${id} is sending too many messages and is being throttled`);
 			reportedFloods.add(id);
 		};
+
 		const sendToRelay = (event: LinkEvent): void => {
 			if (!this.relay.handleEvent(event)) onFlood(event.from);
 		};
+
 		this.#options = options;
 		this.relay = new Relay(injectorId);
 		this.#translator = new AddressTranslator({ injectorId, warn, onFlood, sendToRelay });
@@ -84,8 +86,10 @@ export class Programs {
 		const folder = join(this.#options.folder, `node-${id}`);
 		if (command.some((word) => word.includes("{folder}"))) mkdirSync(folder, { recursive: true });
 		this.#translator.addProgram(id, port);
+
 		const child = startProgram(command, { port, peers, folder });
 		readOutputLines(child.stdout, (line) => events.onLog?.(line));
+
 		const node = this.relay.join(id, String(id), (event) => this.#translator.deliver(event), events.onHeld);
 		const ended = waitForExit(child, events.onStderr).finally(() => this.relay.leave(id));
 		const warnOfSlowStart = async (): Promise<void> =>
@@ -115,10 +119,16 @@ export function asNodeProcess(
 ): NodeProcess {
 	const { node, ended, kill } = program;
 	const control = {
-		sleep: () => void (node.isAwake = false),
-		wakeUp: () => void (node.isAwake = true),
+		sleep: () => {
+			node.isAwake = false;
+		},
+		wakeUp: () => {
+			node.isAwake = true;
+		},
 		// The only way to reset an arbitrary program is to kill it. The cluster then restarts it.
-		reset: () => void kill(),
+		reset: () => {
+			kill();
+		},
 		rumour: (hops: number | null) => relay.startBroadcast(id, hops),
 	};
 	const serveHttp = async (): Promise<boolean> => {

@@ -28,14 +28,17 @@ export function startProblem(program: string): string | undefined {
 	// The checks below don't apply on Windows, which has no #! lines or execute permission, and appends extensions such
 	// as .exe itself.
 	if (process.platform === "win32") return runner && `${program} is not a program: use "${runner} ${program}"`;
+
 	const path = program.includes("/") ? program : findOnPath(program);
 	if (path === undefined || !existsSync(path)) return explainMissing(program, runner);
 	if (!isFile(path)) return `${program} is a folder: pass the command that starts your program`;
+
 	const start = attempt(() => readStart(path, FIRST_LINE_BYTES).toString(), undefined);
 	if (runner !== undefined && start?.startsWith("#!") === false) {
 		return `${program} does not begin with a #! line: use "${runner} ${program}"`;
 	}
 	if (!isExecutable(path)) return `${program} is not executable: run "chmod +x ${program}" and try again`;
+
 	return start?.startsWith("#!") === true ? interpreterProblem(program, start.split("\n")[0]!, runner) : undefined;
 }
 
@@ -48,6 +51,7 @@ function explainMissing(program: string, runner: string | undefined): string {
 	if (program.includes(" ")) return `there is no program "${program}": do not put the whole command in quotes`;
 	if (program.includes("/")) return `there is no file ${program}: check its name, and that you are in the right folder`;
 	if (findOnPath(`${program}3`) !== undefined) return `the command "${program}" was not found: use ${program}3`;
+
 	return `the command "${program}" was not found: check its spelling, or install it`;
 }
 
@@ -60,6 +64,7 @@ function interpreterProblem(program: string, firstLine: string, runner = "NAME")
 	if (firstLine.endsWith("\r")) {
 		return `${program} has Windows line endings (CRLF), which break its #! line: save it with LF`;
 	}
+
 	const missing = isExecutable(interpreter) ? command : interpreter;
 	return `the #! line of ${program} names ${missing}, which was not found: install it, or change the line, as in "#!/usr/bin/env ${runner}"`;
 }

@@ -51,6 +51,7 @@ export class StudentConnection {
 			clearInterval(heartbeat);
 			return this.listening.resolve(false);
 		});
+
 		const onLine = (line: string): void =>
 			onMessage(attempt<Partial<StudentMessage> | null>(() => JSON.parse(line), null));
 		readLines(socket, MAX_CLASS_LINE_BYTES, onLine, { rate: STUDENT_RATE, onExceeded: onFlood });

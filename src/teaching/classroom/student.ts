@@ -79,6 +79,7 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 	const student = new Student(options);
 	ignoreOutputErrors();
 	onStopSignal(() => void student.exit());
+
 	const keys = studentKeys(name, options.dataFolder);
 	while (socket !== null) {
 		await student.attend(socket, { type: "joins", name, ...keys, version: CLASS_VERSION });
@@ -109,8 +110,10 @@ class Student {
 	async attend(socket: Socket, request: JoinRequest): Promise<void> {
 		this.#socket = socket;
 		socket.on("error", () => {});
+
 		const silence = new SilenceTimer(TEACHER_SILENCE_MS, () => socket.destroy());
 		socket.on("data", () => silence.restart());
+
 		let hasHeartbeats = false;
 		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
 			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
@@ -121,14 +124,17 @@ class Student {
 			this.#handleMessage(message);
 		});
 		sendMessage(socket, this.#id === 0 ? request : { ...request, id: this.#id });
+
 		const heartbeat = setInterval(() => socket.write("\n"), HEARTBEAT_INTERVAL_MS);
 		await new Promise((resolve) => socket.once("close", resolve));
 		clearInterval(heartbeat);
 		silence.stop();
 		this.#translator?.disconnect();
+
 		// Exit if the server never answered, since it cannot be a class. The student may have given an ordinary node's
 		// port, which closes the connection silently.
 		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
+
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
@@ -136,6 +142,7 @@ class Student {
 	/** Kills the program and the judge, and exits the process. With an error message the exit code is 1. */
 	async exit(error?: string): Promise<void> {
 		if (this.#exiting.signal.aborted) return;
+
 		this.#exiting.abort();
 		this.#program?.kill("SIGKILL");
 		await this.#judging;
@@ -174,18 +181,22 @@ class Student {
 			});
 			this.#translator.addProgram(id, id + PORT_OFFSET);
 		}
+
 		const translator = this.#translator!;
 		for (const other of [injectorId, ...others]) await translator.openProxy(other);
+
 		if (isSameId) {
 			print(`you are back in the class, as node ${id}`);
 			return this.#reports.forEach((report) => this.#send(report));
 		}
+
 		// A new id means a new port, so a program that still runs under the old one has to be restarted.
 		this.#program?.kill("SIGKILL");
 		const port = id + PORT_OFFSET;
 		const peerPorts = peers.map((peer) => translator.proxyPortOf(peer));
 		const program = startProgram(this.#options.command, { port, peers: peerPorts, folder: this.#folder });
 		this.#program = program;
+
 		this.#reports.clear();
 		print(`you are node ${id} of the class; your node listens on ${port}. Press Ctrl-C to leave`);
 		program.stdout.pipe(process.stdout);
@@ -213,8 +224,10 @@ class Student {
 	async #judge(program: ChildProcess, port: number): Promise<void> {
 		const { command, isJudged } = this.#options;
 		if (!(await waitUntilListening(program, port))) return;
+
 		this.#report({ type: "listens", isJudged });
 		if (!isJudged) return;
+
 		for (const maxLevel of JUDGED_LEVELS) {
 			const failed = await firstFailedCheck(command, maxLevel, this.#exiting.signal);
 			this.#report({
@@ -223,6 +236,7 @@ class Student {
 				next: failed?.sentence ?? "",
 			});
 			if (failed === undefined) continue;
+
 			// PowerShell would read an unquoted {port} as a block of code.
 			const quoted = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
 			const verdict =
@@ -277,8 +291,10 @@ async function firstFailedCheck(command: readonly string[], maxLevel: number, si
 	const args = [process.argv[1]!, "judge", `--level=${maxLevel}`, "--json", "--", ...command];
 	const judge = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
 	signal.addEventListener("abort", () => judge.kill("SIGTERM"));
+
 	const report = await readText(judge.stdout);
 	signal.throwIfAborted();
+
 	const { checks } = JSON.parse(report) as { checks: { level: number; sentence: string; outcome: string }[] };
 	return checks.toSorted((a, b) => a.level - b.level).find(({ outcome }) => outcome !== "passed");
 }

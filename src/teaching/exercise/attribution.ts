@@ -79,8 +79,10 @@ export class Attribution {
 		const control = this.#control(trial);
 		if (hasThrown(trial) || hasThrown(control)) return hasThrown(trial) && hasThrown(control);
 		if (effectsOf(control.call.actions).alive.includes(control.call.message!.msg_forwarder)) return false;
+
 		const { sent, accepted, alive } = effectsOf(trial.call.actions);
 		if (sent.length > 0 || accepted !== undefined) return false;
+
 		// Code that marks the wrong node in place of the sender has still recognized the message if it sends nothing.
 		return !processes(trial) || (alive.length === 1 && sentBy(control).length > 0);
 	}

@@ -226,11 +226,13 @@ export function situationOf(testCase: Case): string {
 	if (input === "evict_stale_peers") {
 		return `Silent: ${peers.map((peer, index) => `${nameOf(peer)} for ${silences[index]!} s`).join(", ")}`;
 	}
+
 	const previous = earlier.at(-1);
 	if (isDuplicate(input, testCase)) return "It has received this message before";
 	if (previous !== undefined) {
 		return `It is new: the message before it had msg_originator ${previous.msg_originator} and msg_id ${previous.msg_id}`;
 	}
 	if (input.msg_originator === id) return `${nameOf(id)} found this prime and announced it to all its peers`;
+
 	return input.msg_type === "PRIME" ? `Its largest prime is ${largest.exponent}; its peers are ${namesOf(peers)}` : "";
 }

@@ -65,6 +65,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 
 	const send = (from: number, to: number, sent: Message): void => {
 		if (isFlooded() || nodes[to] === undefined) return;
+
 		const link = links[from]!.get(to);
 		const message = { ...sent, msg_forwarder: FIRST_ID + from };
 		const arrivesAt = clock.now + (link?.delayMs ?? DELAY_RANGE_MS[1]);
@@ -81,7 +82,9 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	const sendAll = (node: number, actions: readonly (Action | RoutineAction)[]): number => {
 		const before = trace.messages.length;
 		for (const action of actions) {
-			if (action.do === "send") for (const to of action.to) send(node, to - FIRST_ID, action.message);
+			if (action.do === "send") {
+				for (const to of action.to) send(node, to - FIRST_ID, action.message);
+			}
 		}
 		return trace.messages.length - before;
 	};
@@ -93,10 +96,12 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		const model = nodes[node]!;
 		const [before, drawsBefore, now] = [model.largest, counts.draws, clock.now / 1_000];
 		known[node]!.add(message.data);
+
 		const actions = respond(model.state(now), message).filter(
 			(action) => action.do !== "believe" || known[node]!.has(action.exponent),
 		);
 		model.perform(actions, message, now);
+
 		const sent = sendAll(node, actions);
 		const isAnswered = actions.some(
 			(action) =>
@@ -105,6 +110,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		if (isAnswered && (message.data ?? 0) < before.exponent) counts.answers++;
 		if (message.data === before.exponent) counts.sentForKnown += sent;
 		if (model.largest.exponent === before.exponent) return;
+
 		noteLargest(node);
 		counts.news++;
 		counts.passedOn += sent;
@@ -125,6 +131,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		nodes[node]!.largest = { exponent, finder: id };
 		known[node]!.add(exponent);
 		noteLargest(node);
+
 		const message = {
 			msg_type: "PRIME",
 			msg_id,
@@ -139,6 +146,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 	for (const node of nodes.keys()) clock.after(random.between(0, tickMs), () => tick(node));
 	const reached = primes.map((exponent, round) => {
 		if (isFlooded()) return 0;
+
 		const [finder, ...offline] = shuffled([...nodes.keys()], random).slice(0, 1 + CHALLENGE.offlineNodes);
 		for (const node of offline) trace.outages.push({ at: clock.now, node, until: clock.now + CHALLENGE.offlineMs });
 		find(finder!, exponent, round + 1);
@@ -166,6 +174,7 @@ function randomLinks(random: SeededRandom): Map<number, Link>[] {
 		delayMs: random.between(...DELAY_RANGE_MS),
 		losses: new SeededRandom(random.integer(0, 2 ** 32 - 1)),
 	});
+
 	for (const a of links.keys()) {
 		for (let b = 0; b < a; b++) {
 			if (!random.happens(CHALLENGE.peers / (CHALLENGE.nodes - 1))) continue;
@@ -173,6 +182,7 @@ function randomLinks(random: SeededRandom): Map<number, Link>[] {
 			links[b]!.set(a, newLink());
 		}
 	}
+
 	return links;
 }
 

@@ -76,36 +76,46 @@ export const TARGETS: readonly Target[] = [
 export function nextStep(score: Score): string {
 	const { fanOut, busyTicks, messagesPerPrime } = score;
 	const peers = `Each node forwards a new prime to ${Math.round(fanOut)} of its peers.`;
+
 	if (fanOut > CHALLENGE.peers / 2) {
 		return "Most messages are duplicates. What if each node forwarded to only a few peers? The last function in the file picks some at random.";
 	}
+
 	if (fanOut < 1.5 && !reachesAll(score)) {
 		return `${peers} The prime stops spreading too early: send it to two or three, chosen at random.`;
 	}
+
 	if (fanOut > 0 && !score.isRandom) {
 		return "Each node always sends to the same peers, so some rarely receive anything. Choose them at random.";
 	}
+
 	if (score.repeatsKnown) {
 		return "Nodes send messages when they receive a prime they already have. Those messages are unnecessary.";
 	}
+
 	if (busyTicks === 0) {
 		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and they never catch up. In tick, a node could send its largest prime to one random peer.`;
 	}
+
 	if (score.tickFanOut > 1.5) {
 		return `Each message in tick costs up to ${TICKS_PER_PRIME} per prime. Send only one there.`;
 	}
+
 	if (!score.isTickRandom) {
 		return "In tick, choose the peer at random, so that two nodes that are behind do not wait for each other.";
 	}
+
 	if (!score.answersOutdated) {
 		return "A node that is behind must wait until a peer happens to pick it. In respond, answer a smaller prime with your larger one.";
 	}
+
 	const skipsTicks = busyTicks < 0.9;
 	const budget = skipsTicks ? TIGHT_BUDGET : BUDGET;
 	if (fanOut > 2.5 && messagesPerPrime > budget) return `${peers} Now that tick repairs the gaps, fewer are enough.`;
 	if (!skipsTicks) {
 		return "Most ticks find nothing new. If a node receives the same prime that it already has, it is probably up to date: let it skip its next tick.";
 	}
+
 	const ticks = `${Math.round(100 * busyTicks)}% of ticks send something.`;
 	return reachesAll(score)
 		? `${ticks} A node that has just received its current prime from a peer can skip more of them.`
@@ -123,11 +133,14 @@ export function techniquesOf(score: Score): string[] {
 				: "Sending to only a few peers is called limiting the fan-out. Gossip protocols pick them at random.",
 		);
 	}
+
 	if (isComplete === true && score.busyTicks > 0) {
 		techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
 	}
+
 	if (isFrugal === true && score.busyTicks > 0) {
 		techniques.push("Skipping redundant periodic messages is called suppression, as in the Trickle algorithm.");
 	}
+
 	return techniques;
 }

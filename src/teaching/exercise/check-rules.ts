@@ -36,12 +36,14 @@ export function checkRules(program: Program, source: Code): Verdict {
 		else statuses[id] = failure === undefined ? "holds" : "fails";
 		if (statuses[id] === "fails") failures.set(id, failure!);
 	}
+
 	const thrown = trials.find(hasThrown);
 	let rule = firstFailing(statuses)?.id;
 	if (thrown !== undefined) {
 		rule = [...failures].find(([, trial]) => trial === thrown)?.[0] ?? thrown.testCase.rule;
 		statuses[rule] = "fails";
 	}
+
 	if (rule === undefined) return { statuses, evidence: null };
 	const trial = thrown ?? failures.get(rule)!;
 	const { contrast } = trial.testCase;

@@ -68,6 +68,7 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 	} catch (error) {
 		return loadFailureOf(error);
 	}
+
 	const printedAtLoad = loaded.takePrinted();
 	const program = new Program(loaded, observer);
 	let result: Result | ChallengeResult;
@@ -93,6 +94,7 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 			printedAtLoad,
 		};
 	}
+
 	const { timedOut: call } = program;
 	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };
 }

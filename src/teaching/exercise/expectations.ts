@@ -42,6 +42,7 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 			),
 		];
 	}
+
 	if (isDuplicate(input, testCase)) {
 		return [
 			...checkIgnored(
@@ -55,6 +56,7 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 	}
 	if (testCase.earlier.length === 0) return [...checkNew(input, testCase, effects)];
 	if (effects.sent.length > 0) return [];
+
 	const should = input.msg_type === "PING" ? `send a PONG to ${nameOf(input.msg_forwarder)}` : "forward it";
 	return [broken("duplicate", `${should}, since it is not a duplicate`, IDENTITY)];
 }
@@ -102,8 +104,10 @@ function violationsOfSends(testCase: Case, refused: readonly { action: Send; rea
 		const unaddressed = refused.filter(({ action }) => action.to.length === 0);
 		return unaddressed.map(({ reason }) => broken(rule, "send nothing", explainError(reason)));
 	}
+
 	const isAnswer = typeof input !== "string" && input.msg_type === "PING" && earlier.length === 0;
 	if (!isAnswer && input !== "send_pings_to_everyone") return [];
+
 	return refused.map(({ reason }) => broken(isAnswer ? "pong" : "ping", "send a valid message", explainError(reason)));
 }
 
@@ -134,6 +138,7 @@ function* checkNew(message: Message, testCase: Case, effects: Effects): Violatio
 			"Every message, of any type, shows that its sender is alive. The sender is msg_forwarder.",
 		);
 	}
+
 	if (message.msg_type === "PRIME") {
 		yield* checkFind(message, testCase, effects);
 		yield* checkForwarding(message, testCase, effects);
@@ -164,6 +169,7 @@ function* checkOwnMessages(
 	if (!recipients.every((peer) => sent.some(({ to, msg_type }) => to === peer && msg_type === type))) {
 		yield broken(rule, should, reminder);
 	}
+
 	if (sent.length > recipients.length) yield broken(rule, `${should}, and nothing else`, reminder);
 	for (const message of sent) {
 		if (message.ttl !== 0) yield broken(rule, `give the ${type} ttl 0`, `A ${type} is never forwarded.`);
@@ -208,6 +214,7 @@ function* checkFind(
 				: "The node credits whoever is in biggest_prime_sender. That has to become the message's originator.";
 		yield broken("accept", should, reminder);
 	}
+
 	if (!alive.includes(finder)) {
 		yield broken(
 			"learn",
@@ -221,14 +228,17 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent, alive }: 
 	const { ttl, msg_forwarder: sender, msg_originator: finder } = message;
 	const copies = sent.filter(({ msg_type, to }) => msg_type !== "PONG" || to !== sender);
 	if (copies.length < sent.length) yield broken("pong", "send no PONG", "Only a PING is answered.");
+
 	if (ttl === 0) {
 		if (copies.length > 0) yield broken("ttl", "send nothing", "A PRIME is forwarded only if its ttl is above 0.");
 		return;
 	}
+
 	const others = peers.filter((peer) => peer !== sender && peer !== finder);
 	const forward = `forward it to ${namesOf(others)}`;
 	const only = others.length > 0 ? `${forward} only` : "send no copy";
 	const recipients = copies.map(({ to }) => to);
+
 	// A node that the call has wrongly made a peer gets a copy too. That follows from the first mistake.
 	const isPeer = (node: number): boolean => others.includes(node) || alive.includes(node);
 	if (!others.every((peer) => recipients.includes(peer))) {
@@ -244,6 +254,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent, alive }: 
 					"Every new PRIME with a ttl above 0, large or small, goes to each of the other peers.",
 				);
 	}
+
 	for (const [index, copy] of copies.entries()) {
 		if (copy.to === sender || copy.to === finder) {
 			yield broken("not-back", only, "Two nodes already have the prime: msg_forwarder and msg_originator.");

@@ -79,20 +79,24 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 			advice,
 		};
 	}
+
 	const evidence = outcome.type === "result" ? outcome.evidence : null;
 	const question = evidence && questionOn(source);
 	if (question !== null) return onQuestion(question, source);
+
 	const repair = outcome.type === "result" ? outcome.repair : null;
 	const hints = evidence === null ? [] : hintsFor(evidence, repair, source);
 	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
+
 	// If no failing call printed anything, show some output from the network simulation instead, so that the student's
 	// print statements are still visible.
 	const others = outcome.trace.printed
 		.slice(0, SAMPLE_LINES)
 		.map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);
 	if (evidence !== null && evidence.call.printed.length > 0) return feedback;
+
 	const elsewhere = [...outcome.printedAtLoad, ...others];
 	return elsewhere.length === 0
 		? feedback
@@ -102,9 +106,11 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 export function describeFailure(failure: Failure): string {
 	if (failure.type === "page-error") return `The exercise page failed; your code is not the cause. ${failure.reason}.`;
 	if (failure.type === "load-error") return withLine(failure.line, `The function cannot be loaded: ${failure.reason}`);
+
 	const { call, line } = failure;
 	if (call === null) return withLine(line, "The file never finishes loading.");
 	if (call.message === null) return withLine(line, `${call.name} never returns.`);
+
 	return withLine(line, `The function never returns when it gets a ${call.message.msg_type}.`);
 }
 
@@ -136,9 +142,11 @@ function onError(call: CallRecord, evidence: Evidence | null, source: Code): Fee
 	const rows = [inputRow(call, evidence === null ? "" : situationOf(evidence.testCase))];
 	const { summary, value } = splitError(error.reason);
 	if (value !== null) rows.push({ label: "Your code", text: `produced \`${value}\`` });
+
 	// Rule 1 (mark the sender as alive) applies to every message, so listing it would only distract from the error.
 	const expected = (evidence?.violations ?? []).filter(({ rule }) => rule !== "alive").map(({ should }) => should);
 	if (expected.length > 0) rows.push({ label: "Not done", text: `${expected.join("; ")}.` });
+
 	const title = withLine(
 		error.line,
 		`${summary} (${call.message === null ? `in ${call.name}` : `on a ${call.message.msg_type}`})`,
@@ -194,11 +202,13 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 	if (refusal !== undefined) {
 		rows.push({ label: "Note", text: `${refusal.summary}. ${explainError(refusal.reason)}`.trim() });
 	}
+
 	const ownKeys = call.wrongValues.flatMap((wrong) => (wrong.kind === "key" ? `STATE[${wrong.value}]` : []));
 	if (rule === "accept" && ownKeys.length > 0) {
 		const readKeys = 'STATE["biggest_prime"] and STATE["biggest_prime_sender"]';
 		rows.push({ label: "Note", text: `It set ${listOf(ownKeys)}, but the node reads ${readKeys}.` });
 	}
+
 	if (contrast !== "") rows.push({ label: "Compare", text: `The rule passes ${contrast}.` });
 	if (assigned.length > 0) {
 		const fields = listOf(assigned.map((name) => `state.${name}`));
@@ -207,6 +217,7 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 			text: `It changed ${fields}, but state is a copy: only the actions that it returns count.`,
 		});
 	}
+
 	const step = stepFor(source, rule);
 	const feedback: Feedback = {
 		tone: "open",
@@ -218,6 +229,7 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 	};
 	const closed = commentedLines(source, rule);
 	if (closed.length > 0) return { ...feedback, ...adviceToUncomment(closed, source) };
+
 	const code = withCondition(source, rule);
 	return code === null ? feedback : { ...feedback, shortcut: { label: "Add a condition", code } };
 }
@@ -250,12 +262,14 @@ function adviceToUncomment(lines: readonly number[], { code, language }: Code): 
 
 function onSuccess(result: Result | ChallengeResult, { code, language }: Code): Feedback {
 	if (result.type === "score") return onScore(result);
+
 	const missing = [
 		...new Set(HARD_RULES.flatMap(({ id, routine }) => (result.statuses[id] === "absent" ? routine! : []))),
 	];
 	if (missing.length === 0) {
 		return { tone: "done", title: "All rules pass, including hard mode.", offer: { type: "challenge" } };
 	}
+
 	const unexported =
 		language === "js" ? missing.find((name) => new RegExp(`^(function|const) ${name}\\b`, "m").test(code)) : undefined;
 	if (unexported !== undefined) {
@@ -265,6 +279,7 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 			advice: 'Add "export" at the start of its first line.',
 		};
 	}
+
 	const advice = `For hard mode, write ${listOf(missing)} yourself, in the same file.`;
 	return { tone: "done", title: "The bonus rule passes too.", advice, offer: { type: "hard mode" } };
 }
@@ -278,12 +293,14 @@ function onScore({ score, trace }: ChallengeResult): Feedback {
 			advice: "Forward a prime only if it is new to the node, and send few messages in tick.",
 		};
 	}
+
 	const next = TARGETS.find(({ isMet }) => !isMet(score));
 	const cost = `${formatCount(score.messagesPerPrime)} messages per prime`;
 	const rows = [{ label: "Reached", text: `${listOf(score.reached)} nodes with the ${score.reached.length} primes.` }];
 	const techniques = techniquesOf(score);
 	if (techniques.length > 0) rows.push({ label: "You found", text: techniques.join(" ") });
 	if (next !== undefined) rows.push({ label: "Next", text: next.text });
+
 	return {
 		tone: next === undefined ? "done" : "open",
 		title: reachesAll(score)

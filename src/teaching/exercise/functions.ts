@@ -142,6 +142,7 @@ function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 		else if (passage === undefined || rule === "" || rule === "0") passages.push([{ rule, text }]);
 		else passage.push({ rule, text });
 	}
+
 	return passages;
 }
 
@@ -208,17 +209,21 @@ export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	for (const versions of FUNCTIONS[language].passages) {
 		const index = versions.findIndex((version) => version.rule === String(rule));
 		if (index < 1) continue;
+
 		const sought = versions[index - 1]!.text.trimEnd().split("\n").map(essence);
 		const start = written.findIndex((_, at) =>
 			sought.every((line, offset) => essence(written[at + offset] ?? "") === line),
 		);
 		if (start < 0) return null;
+
 		// Offer no edit if the student's Python is indented differently from the template, as in a complete node.py.
 		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
+
 		changed.fill("", start, start + sought.length);
 		changed[start] = versions[index]!.text;
 		lines.push(...sought.map((_, offset) => start + offset + 1));
 	}
+
 	const result = changed.join("").slice(0, -1);
 	return result === code ? null : { lines, code: result };
 }

@@ -113,6 +113,7 @@ function questionAt(index: number, { code, language }: Code): Question {
 	const line = lineAt(code, index);
 	const topic = TOPICS.find((each) => each.line.test(code.split("\n")[line - 1]!));
 	if (topic === undefined) return { rule: null, line, text: `What should replace ${BLANK}?`, answers: [] };
+
 	const filled = code.slice(0, index) + topic.right[language] + code.slice(index + BLANK.length);
 	const answers = topic.choices.map((value) => ({
 		text: value[language],

@@ -184,8 +184,10 @@ export async function findRepair(
 	load: (code: string) => Promise<Program>,
 ): Promise<Repair | null> {
 	if (evidence === null) return null;
+
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
+
 	// Collect the rules whose status is unknown, because the student's code does too little or threw. An edit after
 	// which one of them fails is rejected: it may have traded one mistake for another, or merely skipped the line that
 	// threw.
@@ -196,19 +198,24 @@ export async function findRepair(
 	for (const repair of candidates(source, evidence)) {
 		loadedCharacters += source.code.length;
 		if (loadedCharacters > MAX_LOADED_CHARACTERS) break;
+
 		// Skip a candidate that fails to load: many of the edits are syntax errors.
 		const program = await load(repair.code).catch(() => null);
 		if (program === null) continue;
+
 		const isPromising = passes(runCase(testCase, program, source.language), rule);
 		if (program.timedOut !== null) break;
 		if (!isPromising) continue;
+
 		const after = checkRules(program, source);
 		if (program.firstFailed !== null || required.some(({ id }) => after.statuses[id] !== "holds")) continue;
 		if (after.evidence === null || repair.meaning !== "") return repair;
 		if (unchecked.some(({ id }) => after.statuses[id] === "fails")) continue;
+
 		const holding = ALL_RULES.filter(({ id }) => after.statuses[id] === "holds").length;
 		if (holding > (best?.holding ?? 0)) best = { repair, holding };
 	}
+
 	return best?.repair ?? null;
 }
 
@@ -218,6 +225,7 @@ function* candidates(source: Code, evidence: Evidence): Generator<Repair> {
 	// Try no edits on JavaScript with an open-ended loop. An edit could make it endless, and JavaScript cannot be
 	// interrupted.
 	if (language === "js" && /\bwhile\b|\bfor ?\(.*;\s*[;)]/.test(bare)) return;
+
 	const changeable = bare.replaceAll(/\bfor ?\([^;\n]*;[^;\n]*;[^)\n]*|\bdef [^)\n]*/g, (text) =>
 		" ".repeat(text.length),
 	);

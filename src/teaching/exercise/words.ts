@@ -44,9 +44,11 @@ export function describeActions({ actions, refused, wrongValues, error }: CallRe
 	const unmarked = new Set(heard.filter(isRefused).map(({ peer }) => peer));
 	const wrongParts = new Set<string>();
 	for (const wrong of wrongValues) {
-		if (wrong.kind === "msg_id") wrongParts.add(`gave the copy msg_id ${wrong.value}`);
-		else if (wrong.kind === "removed") wrongParts.add(`removed the peer ${nameOf(wrong.peer)}`);
-		else if (wrong.kind === "timestamp" && alive.delete(wrong.peer)) {
+		if (wrong.kind === "msg_id") {
+			wrongParts.add(`gave the copy msg_id ${wrong.value}`);
+		} else if (wrong.kind === "removed") {
+			wrongParts.add(`removed the peer ${nameOf(wrong.peer)}`);
+		} else if (wrong.kind === "timestamp" && alive.delete(wrong.peer)) {
 			wrongParts.add(`stored ${wrong.value} for ${nameOf(wrong.peer)}`);
 		}
 	}
@@ -58,6 +60,7 @@ export function describeActions({ actions, refused, wrongValues, error }: CallRe
 		if (action.do === "remember") parts.push("remembered the message");
 		if (action.do === "believe") parts.push(`accepted ${action.exponent} as found by ${nameOf(action.sender)}`);
 		if (action.do !== "send") continue;
+
 		const verb = isRefused(action) ? "tried to send" : "sent";
 		const what = `${verb} a ${action.message.msg_type} with ttl ${action.message.ttl}`;
 		recipients.set(what, [...(recipients.get(what) ?? []), ...action.to]);

@@ -69,12 +69,16 @@ export class FilesWithArchives {
 
 	async #openInnermost(path: string): Promise<Archive | undefined> {
 		const around = this.#archivesAround(path);
-		for (const other of this.#opened.keys()) if (!around.includes(other)) this.#opened.delete(other);
+		for (const other of this.#opened.keys()) {
+			if (!around.includes(other)) this.#opened.delete(other);
+		}
+
 		let archive: Archive | undefined;
 		for (const each of around) {
 			archive = this.#opened.get(each) ?? (await this.#open(each, archive));
 			this.#opened.set(each, archive);
 		}
+
 		return archive;
 	}
 
@@ -82,11 +86,13 @@ export class FilesWithArchives {
 		if (outer === undefined) return openArchive(await this.#source.open(path), path);
 		const cached = this.#cache.get(path);
 		if (cached !== undefined) return openArchive(cached, path);
+
 		const archive = await openInnerArchive(outer, path);
 		if (archive.keptBytes !== undefined && this.#cachedBytes + archive.keptBytes <= MAX_CACHED_BYTES) {
 			this.#cache.set(path, archive.bytes);
 			this.#cachedBytes += archive.keptBytes;
 		}
+
 		return archive;
 	}
 

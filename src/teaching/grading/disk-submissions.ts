@@ -28,6 +28,7 @@ export async function readDownload(download: string, only?: ReadonlySet<string>)
 	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
+
 	// The raw bytes of each path that is not valid UTF-8, as may come from a Windows archive. Such a file can be opened
 	// only by those bytes.
 	const rawPaths = new Map<string, Buffer>();
@@ -44,6 +45,7 @@ export async function readDownload(download: string, only?: ReadonlySet<string>)
 			return name;
 		});
 	};
+
 	const read = (path: string) => readSource(rawPaths.get(path) ?? path);
 	const found = await openDownload(root, { list, read, open: (path) => openBytes(rawPaths.get(path) ?? path) });
 	if (rawPaths.size > 0) found.files.withUnknownCodePage.push(root || "./");

@@ -72,11 +72,13 @@ export async function readClass(
 		...studentsIn(tree, layout, template !== undefined, trees.length > 1),
 	}));
 	const allStudents = parts.flatMap(({ students }) => students);
+
 	const identities = await identifyAll(parts, layout);
 	const gradesAll = layout === "files";
 	const handouts = findHandouts(gradesAll || template ? [] : allStudents);
 	const notes = [...parts.flatMap((part) => part.notes), ...handouts.notes];
 	if (template) notes.push(describeTemplate(trees, downloads, template));
+
 	const works: Work[] = [];
 	for (const { students, tree, files, submission } of parts) {
 		const unsorted: Work[] = [];
@@ -93,10 +95,12 @@ export async function readClass(
 				unsorted.push({ student: identity, solutions, passedOver: [], problems: [] });
 			}
 		}
+
 		works.push(...sortByFile(unsorted));
 		if (files.withUnknownCodePage.length > 0) notes.push(describeCodePage(files.withUnknownCodePage));
 		files.release();
 	}
+
 	return { studentCount: allStudents.length, works, notes };
 }
 

@@ -26,13 +26,16 @@ export async function feedbackFiles(rows: readonly Row[]): Promise<Files> {
 		let name = `${start}-feedback.txt`;
 		for (let count = 2; taken.has(name.toLowerCase()); count++) name = `${start}-${count}-feedback.txt`;
 		taken.add(name.toLowerCase());
+
 		const hasNamesake = byStudent.get(row.student.name.toLowerCase())!.length > 1;
 		files.set(name, feedbackText(row) + (hasNamesake ? `\nSubmission: ${sanitize(row.file)}\n` : ""));
 	}
+
 	for (const [path, own] of Map.groupBy(rows, uploadPathOf)) {
 		const text = own.map(feedbackText).join("\n");
 		if (path !== "") files.set(path, isZip(path) ? await zipFiles(new Map([["feedback.txt", text]])) : text);
 	}
+
 	return files;
 }
 
@@ -42,6 +45,7 @@ export async function feedbackFiles(rows: readonly Row[]): Promise<Files> {
  */
 export function describeUpload(rows: readonly Row[]): string[] {
 	if (rows.every(({ student }) => student.uploads.length === 0)) return [];
+
 	const folders = new Set(rows.flatMap((row) => uploadPathOf(row).split("/").slice(0, -1)));
 	const notes = [...folders].map(
 		(name) => `To return the feedback in bulk, zip its ${name}/ subfolder and upload that.`,
@@ -49,8 +53,10 @@ export function describeUpload(rows: readonly Row[]): string[] {
 	if (folders.has("moodle")) {
 		notes.push('In Moodle, first enable "Feedback files" under "Feedback types" in the assignment\'s settings.');
 	}
+
 	const missing = rows.flatMap((row) => (uploadPathOf(row) === "" ? formatIdentity(row.student) : []));
 	if (missing.length === 0) return notes;
+
 	return [
 		...notes,
 		`Send feedback by hand to these students, whom the bulk upload cannot reach: ${missing.join(", ")}.`,

@@ -23,11 +23,13 @@ export function feedbackText(row: Row): string {
 	const heading = [`Feedback for ${formatIdentity(student)}`];
 	if (student.partners !== "") heading.push(`Submitted with: ${student.partners}`);
 	if (row.name !== "") heading.push(`File: ${row.name}`);
+
 	const paragraphs = paragraphsOf(row, heading);
 	if (row.others.length > 0) {
 		const others = row.others.map((other) => `  ${other.name}: ${verdictOf(other)}`);
 		paragraphs.push(["Your best solution counts. You also handed in:", ...others]);
 	}
+
 	return `${paragraphs.map((lines) => lines.map(sanitize).join("\n")).join("\n\n")}\n`;
 }
 
@@ -35,8 +37,10 @@ function paragraphsOf(row: Row, heading: readonly string[]): string[][] {
 	const result = [...heading, `Result: ${verdictOf(row)}`];
 	if (!row.isGraded) return [result, [row.title]];
 	if (!isFinished(row.statuses)) return [result, ruleLines(row), adviceLines(row)];
+
 	const success = [[...heading, `Result: finished, ${verdictOf(row)}. Well done!`], ruleLines(row)];
 	if (!Object.values(row.statuses).includes("fails")) return success;
+
 	return [...success, ["If you want to go further, here is an optional step:", headingOf({ ...row, file: row.name })]];
 }
 

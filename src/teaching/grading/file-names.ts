@@ -55,6 +55,7 @@ const VERSION_NUMBER = /[ _-]?(?<![a-z])(?:attempt|version|v)[ _-]?(\d\d?)(?!\d)
 export function parsePlatformName(text: string, platforms: readonly Platform[]) {
 	const platform = platforms.find((each) => PATTERNS[each].test(text));
 	if (platform === undefined) return undefined;
+
 	const { alias = "", name = alias, id = "", original = "", ...numbers } = PATTERNS[platform].exec(text)!.groups!;
 	const attempt = Number(numbers["attempt"]?.replaceAll("-", "") ?? 0);
 	const upload = Number(numbers["upload"] ?? 0);

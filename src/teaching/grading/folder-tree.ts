@@ -126,8 +126,10 @@ export async function explainMissingWork(entries: readonly Entry[], read: ReadFi
 	if (unread && entries.includes(unread)) {
 		return { file: unread.path, reason: `It could not be read: ${unread.problem}.` };
 	}
+
 	const entry = entries.find(({ children }) => children !== null) ?? entries.at(-1)!;
 	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
+
 	const sentences = ["The folder has no .py, .ts or .js file that defines respond."];
 	if (entries.some(hasClone)) sentences.push("The files that came with the repository do not count.");
 	if (unread !== undefined) sentences.unshift(`${unread.name} could not be read: ${unread.problem}.`);
@@ -147,22 +149,26 @@ async function listFolder(
 	if (depth > MAX_DEPTH) {
 		return { ...place, children: [], problem: `it exceeds the depth limit of ${MAX_DEPTH} folders` };
 	}
+
 	let names: readonly string[];
 	try {
 		names = await source.list(place.path);
 	} catch (error) {
 		return { ...place, children: [], problem: (error as Error).message };
 	}
+
 	const children: Entry[] = [];
 	for (const name of names.toSorted()) {
 		const child = { name: name.replace(/\/$/, ""), path: insideOf(place) + name, children: null };
 		if (isClutter(child.name)) continue;
 		children.push(name.endsWith("/") || isZip(name) ? await listFolder(child, source, depth + 1) : child);
 	}
+
 	const folder = { ...place, children };
 	const paths = leavesOf(folder).map(({ path }) => path.slice(insideOf(place).length));
 	const repository = REPOSITORIES.find(({ landmark }) => paths.some((path) => landmark.test(path)));
 	if (repository === undefined) return folder;
+
 	return { ...place, isClone: true, children: await ownFilesIn(folder, repository, source.read) };
 }
 
@@ -200,8 +206,10 @@ async function inspect(path: string, read: ReadFile): Promise<Pick<Entry, "respo
 	if (isOtherArchive(path)) return { problem: NOT_A_ZIP };
 	const language = languageOf(path);
 	if (language === null) return {};
+
 	const bytes = await read(path).catch((error: Error) => error);
 	if (bytes instanceof Error) return { problem: bytes.message };
+
 	const source = { language, code: bytes === null ? "" : decodeSource(bytes) };
 	return { source, respond: respondIn(source, path) };
 }

@@ -39,11 +39,13 @@ export async function gradeClass(
 				const report = isUnchanged ? failureReport(submission.file, UNCHANGED) : await grade(submission);
 				results.push({ ...solution, report });
 			}
+
 			if (signal.aborted || hasFailed) return;
 			rows[index] = rowOf(work, results);
 			onProgress(rows.filter((row) => row !== undefined));
 		}
 	};
+
 	const aborted = new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
 	try {
 		await Promise.race([Promise.all(graders.map(gradeWaiting)), aborted]);
@@ -51,6 +53,7 @@ export async function gradeClass(
 		hasFailed = true;
 		throw error;
 	}
+
 	return works.map((work, index) => rows[index] ?? interruptedRow(work));
 }
 

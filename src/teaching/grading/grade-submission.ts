@@ -71,6 +71,7 @@ export class SubmissionChecker {
 			if (outcome.type === "hang" && python !== undefined) {
 				findings.title += ` ${describeTimeLimit(outcome.call === null ? LOAD_TIMEOUT_MS : python.timeoutMs)}`;
 			}
+
 			if (outcome.type === "load-error" && language === "js") findings.line ??= findSyntaxErrorLine?.(code) ?? null;
 			post({ type: "findings", findings, hasTimedOut: outcome.type === "hang" });
 		} catch (error) {
@@ -135,7 +136,9 @@ function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Fin
 	if (printed.length > 0) details.push({ label: "Printed", text: printed.join("\n") });
 	if (offer?.type === "move") {
 		details.push({ label: "To do", text: `Rename the file: its code belongs in a .${offer.language} file.` });
-	} else if (advice !== "") details.push({ label: "To do", text: advice });
+	} else if (advice !== "") {
+		details.push({ label: "To do", text: advice });
+	}
 	return {
 		...(outcome.type === "result" && { statuses: outcome.statuses }),
 		isError: tone === "error",

@@ -72,14 +72,16 @@ export class Grader {
 			});
 			this.#processes.set(language, child);
 		}
+
 		let run: Run | undefined;
 		try {
 			keepAlive(child, true);
 			run = await runIn(child, job, signal);
 			return run;
 		} finally {
-			if (run?.isReusable === true) keepAlive(child, false);
-			else {
+			if (run?.isReusable === true) {
+				keepAlive(child, false);
+			} else {
 				this.#processes.delete(language);
 				await end(child);
 			}
@@ -91,29 +93,40 @@ function runIn(child: ChildProcess, job: Job, abandoned?: AbortSignal): Promise<
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
 	let running: string | undefined;
 	let isOutOfMemory = false;
-	const onOutput = (text: Buffer): void => void (isOutOfMemory ||= FAILED_ALLOCATION.test(String(text)));
+	const onOutput = (text: Buffer): void => {
+		isOutOfMemory ||= FAILED_ALLOCATION.test(String(text));
+	};
+
 	const onMessage = (message: ProcessMessage): void => {
 		if (message.type === "entered") running = message.name;
 		else if (message.type === "done") resolve(message.run);
 		else if (message.type === "broken") reject(new GradingError(message.reason));
 	};
+
 	const onError = ({ message }: Error): void => reject(new GradingError(`the checker did not start: ${message}`));
 	const onClose = (code: number | null, signal: string | null): void => {
 		const ending = `its process exited with ${signal ?? `code ${code}`}`;
 		if (running === undefined) return onError(new Error(ending));
 		const { file } = job.submission;
-		if (isOutOfMemory) resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
-		else {
+		if (isOutOfMemory) {
+			resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
+		} else {
 			// Don't blame the submission: the process may have been killed from outside, for example when memory ran low.
 			const report = notGradedReport(file, `The check was cut short: ${ending}.`);
 			resolve({ report, stoppedIn: null, isReusable: false });
 		}
 	};
+
 	child.stderr?.on("data", onOutput);
 	child.on("message", onMessage).on("error", onError).on("close", onClose);
+
 	// Ignore a failure to send the job: the child's "error" or "close" event reports the cause.
 	child.send(job, () => {});
-	const abandon = (): void => void child.send("abandon", () => {});
+
+	const abandon = (): void => {
+		child.send("abandon", () => {});
+	};
+
 	if (abandoned?.aborted === true) abandon();
 	abandoned?.addEventListener("abort", abandon);
 	return promise.finally(() => {

@@ -60,9 +60,11 @@ async function grade(job: Job): Promise<Run> {
 	if (job.submission.language === "py") {
 		snapshot ??= await readSnapshot().catch(({ message }: Error) => Promise.reject(new GradingError(message)));
 	}
+
 	const maxResidentBytes = process.memoryUsage.rss() + MAX_THREAD_BYTES;
 	const thread = startThread({ job, snapshot });
 	if (snapshot !== undefined) thread.once("message", (returned: PythonSnapshot) => (snapshot = returned));
+
 	let hasEntered = false;
 	let timer: NodeJS.Timeout | undefined;
 	const start = ({ onMessage, onCrash, onOutOfMemory }: WorkerListener): void => {
@@ -79,12 +81,15 @@ async function grade(job: Job): Promise<Run> {
 		});
 		thread.on("exit", (code) => onCrash(`it exited with code ${code}`));
 	};
+
 	const onEnter = (name: string): void => {
 		hasEntered = true;
 		send({ type: "entered", name });
 	};
+
 	const run = await supervise(job.submission, { start, elapsedMs: startWorkClock(() => process.cpuUsage()), onEnter });
 	clearInterval(timer);
+
 	const hasEnded =
 		run.isReusable && (await Promise.race([thread.terminate().then(() => true), sleep(THREAD_END_TIMEOUT_MS, false)]));
 	return { ...run, isReusable: hasEnded && process.memoryUsage.rss() < OWN_BYTES };

@@ -22,9 +22,11 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 	const byContent = Map.groupBy(all, ({ file }) => contentOf(file));
 	const countCopies = (file: OwnFile): number => byContent.get(contentOf(file))!.length;
 	const paths = new Set<string>();
+
 	const notes: string[] = [];
 	for (const copies of byContent.values()) {
 		if (copies.length < 2 || copies[0]!.file.respond === "starter") continue;
+
 		const additional = copies.filter(({ file, work }) => isAdditional(file, work, countCopies));
 		// A copy with the same distinctive file name counts as a handout too, even if the student submitted nothing else.
 		const names = new Set(additional.map(({ file }) => file.plain));
@@ -34,12 +36,15 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 		const count = countStudents(handouts);
 		const evidence = handouts.filter((copy) => additional.includes(copy) || isBackup(copy.file.name));
 		if (countStudents(evidence) < Math.max(2, count / 2)) continue;
+
 		// The file is not a handout if only some students have it and it is their only answer. They are probably partners
 		// who saved their shared solution under a new name, next to the starter.
 		if (count < works.length && handouts.every(({ file, work }) => isOnlyAnswer(file, work))) continue;
+
 		for (const { file } of handouts) paths.add(file.path);
 		notes.push(`Skipped ${handouts[0]!.file.name} as a handout: ${count} students have an identical copy.`);
 	}
+
 	return { paths, notes };
 }
 
@@ -77,6 +82,7 @@ function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (fil
 	const rivals = work.filter(
 		(other) => isSolution(other) && other.attempt === file.attempt && !(isStarter(other) && isNamedLikeAnswer),
 	);
+
 	// Pick the likeliest main solution. `file` is listed first, so that it wins a tie.
 	const [main] = ranked(
 		[file, ...rivals],

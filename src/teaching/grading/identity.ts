@@ -82,8 +82,11 @@ export async function identify(origins: readonly Origin[], isPathList: boolean):
 		if (own.length === 0) {
 			const name = nameFromPath(paths[0]!, allSegments, sharedDepth);
 			identities.push(await fromRoster(name, undefined, rosters));
-		} else identities.push(await fromLabels(own, rosters, blackboardNames));
+		} else {
+			identities.push(await fromLabels(own, rosters, blackboardNames));
+		}
 	}
+
 	return identities;
 }
 
@@ -112,6 +115,7 @@ async function fromLabels(
 	if (label.platform === "Moodle") return fromMoodle(label);
 	if (label.platform === "Canvas") return fromCanvas(labels);
 	if (label.platform === "Gradescope") return fromRoster(label.text, label.folder, rosters);
+
 	const receipt = label.text.replace(/(?<=_\d{4}(-\d\d){5})([_.].*)?$/s, ".txt");
 	const stated = await rosters.blackboardUser(label.folder + receipt);
 	const user = stated !== "" && label.name.endsWith(`_${stated}`) ? stated : withoutTitle(label.name, blackboardNames);
@@ -190,6 +194,7 @@ function nameFromPath(path: string, allSegments: readonly string[][], sharedDept
 		const isCommon = count === allSegments.length || count > Math.max(2, allSegments.length / 2);
 		return ownerIn(segment) !== "" && !isCommon;
 	};
+
 	const candidates = segments.slice(Math.min(sharedDepth, segments.length - 1));
 	const fallback = candidates[0]!;
 	const name = candidates.findLast(isPersonal) ?? fallback;

@@ -58,6 +58,7 @@ export function buffersOf({ memory, library }: PythonSnapshot): ArrayBuffer[] {
 export async function startFromSnapshot(snapshot: PythonSnapshot): Promise<Pyodide> {
 	const { folder, module, library, lock, memory, codeCache } = snapshot;
 	const glue = new Script(`"use strict";${snapshot.glue}`, { filename: "pyodide.asm.mjs", cachedData: codeCache });
+
 	// loadPyodide() cannot be given the standard library's bytes or a compiled module, so replace fetch() and
 	// instantiateStreaming() with versions that return them from memory.
 	const fetch = async () => ({ ok: true, arrayBuffer: async () => library });
@@ -65,8 +66,10 @@ export async function startFromSnapshot(snapshot: PythonSnapshot): Promise<Pyodi
 		module,
 		instance: await WebAssembly.instantiate(module, imports),
 	});
+
 	Object.assign(globalThis, { WorkerGlobalScope: Object, self: globalThis, location: folder, fetch });
 	Object.assign(WebAssembly, { instantiateStreaming });
+
 	const { loadPyodide } = await import(`${folder}pyodide.mjs`);
 	const output = { stdout: () => {}, stderr: () => {} };
 	const interpreter = await loadPyodide({
@@ -77,6 +80,7 @@ export async function startFromSnapshot(snapshot: PythonSnapshot): Promise<Pyodi
 		indexURL: folder,
 		lockFileContents: lock,
 	});
+
 	snapshot.codeCache ??= glue.createCachedData();
 	return interpreter;
 }

@@ -207,12 +207,15 @@ export async function readWork(
 	const main = ranked([...current, ...candidates.filter(isStarter)], MAIN_FIRST)[0]!;
 	for (const file of current) {
 		if (unrunnable !== undefined && isStarter(file)) continue;
+
 		const submission = await readMain(file, student, read);
 		const content = JSON.stringify({ ...submission, file: "" });
 		if (!gradesAll && contents.has(content)) continue;
+
 		contents.add(content);
-		if (!gradesAll && graded.size === MAX_SOLUTIONS) skipped.push(file);
-		else {
+		if (!gradesAll && graded.size === MAX_SOLUTIONS) {
+			skipped.push(file);
+		} else {
 			const caveats = gradesAll ? [] : caveatsOf(file, main, student, isHandout);
 			const isUnchanged = file.unchanged !== undefined;
 			graded.set(file, { submission, name: file.name, isMeant: isSolution(file), isUnchanged, caveats });
@@ -251,13 +254,16 @@ function resolveStarter(file: OwnFile, { files, helpers }: Student): OwnFile {
  */
 function caveatsOf(file: OwnFile, main: OwnFile, student: Student, isHandout: (file: Entry) => boolean): string[] {
 	const caveats: string[] = [];
-	if (file !== main) caveats.push(`The score comes from ${file.name}, not from ${main.name}.`);
-	else if (isBackup(baseName(file.name)) && ownerIn(file.name) === "") {
+	if (file !== main) {
+		caveats.push(`The score comes from ${file.name}, not from ${main.name}.`);
+	} else if (isBackup(baseName(file.name)) && ownerIn(file.name) === "") {
 		caveats.push(`The score comes from ${file.name}, which may not be the student's answer.`);
 	}
+
 	if (student.files.some(({ attempt }) => attempt > file.attempt)) {
 		caveats.push("The score comes from an earlier attempt.");
 	}
+
 	const borrowed = importsOf(file, [...student.files, ...student.helpers]).filter(
 		(each) => (isHandout(each) || each.unchanged !== undefined) && isSolution(each),
 	);
@@ -283,6 +289,7 @@ function describeAssumptions(current: readonly OwnFile[], passedOver: readonly O
 	if (doubtful.length > 0) {
 		notes.push(`Assumed that one student wrote ${listPaths([main!, ...doubtful])}. They share one row.`);
 	}
+
 	const codes = new Set(current.map(({ source }) => source?.code));
 	const replaced = passedOver.filter((file) => isWritten(file) && !codes.has(file.source?.code));
 	if (replaced.length > 0) notes.push(`Assumed that ${current[0]!.path} replaces the earlier ${listPaths(replaced)}.`);
@@ -309,6 +316,7 @@ function currentOf(candidates: readonly OwnFile[]): readonly OwnFile[] {
 	const attempts = candidates.some(isSolution) ? candidates.filter(isSolution) : candidates;
 	const latest = Math.max(...attempts.map(({ attempt }) => attempt));
 	const ofLatest = candidates.filter(({ attempt }) => attempt === latest);
+
 	// Canvas renames a file that is handed in again: respond.py becomes respond-1.py.
 	const replaces = (later: OwnFile, file: OwnFile): boolean =>
 		later.plain === file.plain && later.name !== file.name && later.upload > file.upload && !isStarter(later);

@@ -56,6 +56,7 @@ export function findStudents(
 		const { own, helpers } = withoutExtras(entries, children!.length > 1);
 		const extras = entries.filter((entry) => !own.includes(entry));
 		if (extras.length > 0) notes.push(`Assumed that these are not submissions: ${listPaths(extras)}.`);
+
 		const attachments = extras.filter(
 			(file) => file.children === null && !isSource(file) && file.problem === undefined,
 		);
@@ -68,9 +69,11 @@ export function findStudents(
 				const attached = attachments.filter((file) => `${ownerOf(file)} `.startsWith(`${owner} `));
 				return { platforms: [], entries: [entry], files: looseFiles([entry, ...attached]), helpers };
 			}
+
 			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections, hasTemplate))) {
 				return studentOf([entry]);
 			}
+
 			notes.push(`Assumed that ${entry.path} contains several students.`);
 			return othersIn(entry);
 		});
@@ -142,6 +145,7 @@ function fitsCanvas(groups: readonly Entry[][], hasTemplate: boolean): boolean {
 	// Logs and photos also match Canvas's pattern (node_5001_1_out.log, IMG_2026_01_15.png), so require distinct students
 	// or at least one solution.
 	if (!areDistinct && !groups.flat().some(hasWork)) return false;
+
 	const answers = uploads.map((files) =>
 		files.filter((file) => isSolution(file) && !file.isSuperseded && !isBackup(file.name) && !file.unchanged),
 	);
@@ -149,6 +153,7 @@ function fitsCanvas(groups: readonly Entry[][], hasTemplate: boolean): boolean {
 		files.length < 2 || files.filter(({ name }) => hasStandardName(name)).length === 1 || areRenamings(files);
 	const areUnique = users.size === groups.length && names.size === groups.length;
 	if (hasTemplate && areUnique && answers.every(hasOneAuthor)) return true;
+
 	const ambiguous = answers.filter((solutions) => {
 		const tops = new Set(solutions.map(({ upload, name }) => `${upload}/${name.split("/")[0]}`));
 		const isOneWork = [...tops].filter(hasStandardName).length === 1 || (names.size > 2 && areRenamings(solutions));
@@ -211,14 +216,17 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
 	const owners = [...own].map(ownerOf);
 	for (const file of [...rest.filter(isSource), ...rest]) {
 		if (own.has(file) || isTestFile(file.name) || DATA_FILE.test(file.name)) continue;
+
 		const owner = ownerOf(file);
 		const isReport =
 			(isDocument(file.name) || isOtherCode(file.name)) && owners.some((each) => owner.startsWith(`${each} `));
 		const mayBeWork = isSource(file) || file.problem !== undefined || !hasSeveral;
 		if (owner === "" ? !mayBeWork : isReport || owners.includes(owner)) continue;
+
 		own.add(file);
 		owners.push(owner);
 	}
+
 	return { own: [...own], helpers: looseFiles(helpers) };
 }
 
@@ -229,16 +237,20 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
  */
 function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolean, hasTemplate: boolean): boolean {
 	if (all === null || isClone === true) return false;
+
 	const children = all.filter((entry) => entry.isFromTemplate !== true);
 	const named = children.filter((entry) => ownerOf(entry) !== "");
 	const parts = importedBy(children.filter(isStandardSolution), children);
 	const authors = new Set(named.filter((entry) => hasWork(entry) && !parts.includes(entry)).map(ownerOf));
 	if (authors.size > 1) return true;
+
 	const isProject = hasTemplate && all.some((entry) => isStandardSolution(entry) || entry.isFromTemplate);
 	const isExpected = (isLikely && !isProject) || CLASS_FOLDER.test(name);
 	if (children.some(isStandardSolution)) return isExpected && authors.size > 0;
+
 	const people = new Set(named.filter((entry) => hasWork(entry) || !isSource(entry)).map(ownerOf));
 	if (isExpected && people.size > 1 && (authors.size > 0 || !children.some(hasWork))) return true;
+
 	const folders = children.filter((entry) => entry.children !== null);
 	const inner = folders.filter((entry) => holdsStudents(entry, isLikely && folders.length === 1, hasTemplate));
 	return inner.some((entry) => !isBackup(entry.name));

@@ -49,10 +49,12 @@ export async function readSubmission(
 ): Promise<Submission | Unreadable> {
 	const language = languageOf(file);
 	if (language === null) return { file, reason: NO_SOURCE };
+
 	const bytes = await read(file).catch((error: Error) => error);
 	if (bytes === null || bytes instanceof Error) {
 		return { file, reason: `The file cannot be read: ${bytes?.message ?? "it was not found"}.` };
 	}
+
 	const code = decodeSource(bytes);
 	const texts = new Map([[file.slice(folderOf(file).length), code]]);
 	let unread = "";
@@ -62,14 +64,18 @@ export async function readSubmission(
 			if (texts.has(path) || languageOf(path) !== language) continue;
 			const helper = await readImport(path).catch((error: Error) => error);
 			if (helper === null) continue;
-			if (helper instanceof Error) unread ||= `The imported file ${path} cannot be read: ${helper.message}.`;
-			else if (isOurSolution(path)) {
+			if (helper instanceof Error) {
+				unread ||= `The imported file ${path} cannot be read: ${helper.message}.`;
+			} else if (isOurSolution(path)) {
 				refused ||= `The imported file ${path} came with the repository and does not count.`;
 			} else if (texts.size > MAX_IMPORTED_FILES) {
 				unread ||= `The code imports more than the limit of ${MAX_IMPORTED_FILES} files.`;
-			} else texts.set(path, decodeSource(helper));
+			} else {
+				texts.set(path, decodeSource(helper));
+			}
 		}
 	}
+
 	const helpers = Object.fromEntries([...texts].slice(1));
 	return { file, language, code, helpers, omission: unread || refused, isIncomplete: unread !== "" };
 }

@@ -67,6 +67,7 @@ interface Dependencies {
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
+
 	const stoppedKinds: string[] = [];
 	let first: Report | undefined;
 	for (;;) {
@@ -108,45 +109,56 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	let call: unknown;
 	let callMs = 0;
 	let totalMs = 0;
+
 	const fail = (text: string): void => {
 		if (call === undefined) reject(new GradingError(text));
 		else resolve({ report: failureReport(file, text), stoppedIn: nameOf(call), isReusable: false });
 	};
+
 	const failAsHang = (limitMs: number): void => {
 		const title = `${describeHang(call)} ${describeTimeLimit(limitMs)}`;
 		const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
 		const report = parseReport(file, { isError: true, title, details });
 		resolve({ report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false });
 	};
+
 	const checkTime = (): void => {
 		const ms = elapsedMs();
 		callMs += ms;
 		totalMs += ms;
+
 		const limitMs = (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
 		if (call === undefined) {
 			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
-		} else if (callMs > limitMs) failAsHang(limitMs);
-		else if (totalMs > TOTAL_LIMIT_MS) fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
+		} else if (callMs > limitMs) {
+			failAsHang(limitMs);
+		} else if (totalMs > TOTAL_LIMIT_MS) {
+			fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
+		}
 	};
+
 	const onMessage = (message: unknown): void => {
 		const { type, findings, hasTimedOut, reason, call: next = null } = fieldsOf(message);
 		if (type === "findings") {
 			const stop = hasTimedOut === true ? { stoppedIn: nameOf(call), hungKind: kindOf(call) } : { stoppedIn: null };
 			resolve({ report: parseReport(file, findings), ...stop, isReusable: true });
-		} else if (type === "broken") fail(textOf(reason, 1_000));
-		else if (type === "calling") {
+		} else if (type === "broken") {
+			fail(textOf(reason, 1_000));
+		} else if (type === "calling") {
 			if (call === undefined) totalMs = 0;
 			if (call === undefined || nameOf(next) !== nameOf(call)) onEnter?.(nameOf(next));
 			call = next;
 			callMs = 0;
 		}
 	};
+
 	start({
 		onMessage,
 		onCrash: (reason) =>
 			fail(call === undefined ? `the checker did not start: ${reason}` : `The code terminated the checker: ${reason}`),
 		onOutOfMemory: () => fail(OUT_OF_MEMORY),
 	});
+
 	const timer = setInterval(checkTime, POLL_INTERVAL_MS);
 	return promise.finally(() => clearInterval(timer));
 }

@@ -44,6 +44,7 @@ export async function readTemplate({
 	if (!leaves.some(isSource) && tree.isClone !== true) {
 		throw new GradingError("The template has no .py, .ts or .js file: choose the files that you gave to the students");
 	}
+
 	const texts = new Map<Entry, string>();
 	for (const file of leaves.filter((leaf) => isSource(leaf) || mayContainCode(leaf.path))) {
 		const bytes = await files.read(file.path).catch((error: Error) => {
@@ -52,8 +53,10 @@ export async function readTemplate({
 		});
 		if (bytes !== null) texts.set(file, normalize(decodeSource(bytes)));
 	}
+
 	files.release();
 	const pathOf = ({ path, name }: Entry): string => path.slice(tree.path.length) || name;
+
 	// Rank the likely starters: respond.js first, then lecture/respond.js, then other names such as flooding.js.
 	const rankOf = (file: Entry): number =>
 		hasStandardName(file.name) ? pathOf(file).split("/").length + (isBackup(pathOf(file)) ? 0.5 : 0) : Infinity;
@@ -80,8 +83,10 @@ export function applyTemplate(entry: Entry, template: Template, isBesideAnswer =
 		return { ...entry, children, isFromTemplate: hasTemplateName && hasOnlyTemplateSolutions(children) };
 	}
 	if (entry.source === undefined) return { ...entry, isFromTemplate: hasTemplateName };
+
 	const content = normalize(entry.source.code);
 	if (!template.contents.has(content)) return entry;
+
 	const isStarter = template.starters.has(content) || entry.respond === "starter";
 	const isAnswer = isStarter && hasStandardName(entry.name);
 	return { ...entry, unchanged: isStarter ? "starter" : "handout", isFromTemplate: hasTemplateName && !isAnswer };

@@ -37,11 +37,13 @@ export async function findUnchecked(
 		const bytes = isText ? await read(file.path).catch(() => null) : null;
 		const text = bytes === null ? undefined : normalize(decodeSource(bytes));
 		if (text !== undefined && template?.contents.has(text) === true) continue;
+
 		// The content of a PDF or image is not compared. If the template has a file of the same name, assume that it is the
 		// assignment's instructions.
 		const mayBeInstructions = !isText && template?.names.has(baseName(file.plain)) === true;
 		if ((isLikely(file) && !mayBeInstructions) || SOLUTION_TEXT.test(text ?? "")) solutions.push(file);
 		else documents.push(file);
 	}
+
 	return { solutions, documents };
 }

@@ -102,26 +102,32 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 	const offsets: number[] = [];
 	let dataEnd = 0;
 	let hasUnknownCodePage = false;
+
 	const reader = Object.assign(new Reader(bytes), { size: bytes.size, readUint8Array: bytes.read });
 	for await (const entry of new ZipReader(reader, READER_OPTIONS).getEntriesGenerator()) {
 		if (offsets.push(entry.offset) > LIMITS.entries) throw exceeds(TOO_MANY_ENTRIES);
 		dataEnd = Math.max(dataEnd, entry.offset + entry.compressedSize);
+
 		// Drop "." and ".." from the path, as unzip does.
 		const names = entry.filename.split("/").filter((name) => !/^\.{0,2}$/.test(name));
 		const end = names.findIndex((name, depth) => isClutter(name) || depth > MAX_DEPTH);
 		const kept = [path, ...(end === -1 ? names : names.slice(0, end))].join("/");
 		if (kept.length > MAX_PATH_CHARACTERS) continue;
+
 		const isFile = !entry.directory && end === -1;
 		paths.add(isFile ? kept : `${kept}/`);
+
 		if (isFile && (isZip(kept) || isRoster(kept) || mayContainCode(kept) || languageOf(kept) !== null)) {
 			files.set(kept, entry);
 		}
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
 	}
 	offsets.sort((a, b) => a - b);
+
 	// Detect a truncated download that ends just after a student's nested archive. zip.js would mistake the nested
 	// archive's directory for that of the whole download.
 	if (offsets[0] !== 0 && (await beginsWithFile(bytes))) throw new ArchiveError(DAMAGED);
+
 	return { bytes, files, folders: foldersOf(paths), offsets, dataEnd, hasUnknownCodePage };
 }
 
@@ -141,6 +147,7 @@ async function storedBytesOf({ offset, compressedSize }: FileEntry, outer: Bytes
 function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 	const nextOffsets = new Map(offsets.map((offset, index) => [offset, offsets[index + 1] ?? bytes.size]));
 	const archives = [...files.values()].filter(({ filename }) => isZip(filename));
+
 	const small = [...files.values()].filter(
 		(file) => !isZip(file.filename) && file.uncompressedSize <= MAX_SOURCE_BYTES,
 	);
@@ -154,6 +161,7 @@ function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 		freeBytes -= end - start;
 		ranges.push({ start, end });
 	}
+
 	return ranges;
 }
 

@@ -38,7 +38,9 @@ export class FakePeer {
 
 	/** Lets the node under test connect to this peer. */
 	async listen(): Promise<this> {
-		const onConnection = (connection: Connection): void => void this.links.push(new FakeLink(connection, "node", this));
+		const onConnection = (connection: Connection): void => {
+			this.links.push(new FakeLink(connection, "node", this));
+		};
 		this.#stopListening = await this.#dependencies.listen(this.port, onConnection);
 		return this;
 	}
@@ -171,6 +173,7 @@ export class FakeLink {
 		// "ignoreBOM" keeps a byte-order mark in the text, so that it can be reported as a mistake.
 		const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes).replace(/\r$/, "");
 		if (text === "" || !this.isOpen) return;
+
 		const isUtf8 = attempt(() => new TextDecoder("utf-8", { fatal: true }).decode(bytes), null) !== null;
 		const entry = this.#record(
 			"node",

@@ -82,16 +82,19 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 		outcomes.set(id, outcome);
 		if (options.checks.includes(id)) options.onOutcome(id, outcome);
 	};
+
 	const wantedChecks = (name: keyof typeof TRIALS): CheckId[] => options.checks.filter((id) => id in TRIALS[name]);
 	const invariants = wantedChecks("always") as InvariantId[];
 	const names = trialsNeededFor(options.checks);
 	const starts = new StartQueue(options.onProgramInUse);
 	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-judge-"));
+
 	try {
 		// Each trial gets its own range of consecutive ports.
 		const firstPorts: number[] = [];
 		while (firstPorts.length < names.length) firstPorts.push(await ports.row());
+
 		const running = names.map(async (name, index) => {
 			const ids = wantedChecks(name);
 			// Stop the scenario as soon as all requested checks have an outcome. If INVARIANTS were requested too, let it
@@ -101,6 +104,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 				setOutcome(id, outcome);
 				if (invariants.length === 0 && ids.every((wanted) => outcomes.has(wanted))) done.abort();
 			};
+
 			const trialOptions = { ...options, firstPort: firstPorts[index]!, onOutcome };
 			const { trial, reason } = await runTrial(
 				SCENARIOS[name],
@@ -113,10 +117,12 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 			for (const id of ids) setOutcome(id, { is: "not reached", reason });
 			return trial;
 		});
+
 		// Even if one trial rejects, the others must have stopped their nodes before this function returns.
 		await Promise.allSettled(running);
 		const trials = await Promise.all(running);
 		for (const id of invariants) setOutcome(id, checkInvariant(id, trials));
+
 		const failedTrials = trials.filter((_, index) =>
 			wantedChecks(names[index]!).some((id) => outcomes.get(id)!.is !== "passed"),
 		);
@@ -152,6 +158,7 @@ async function runTrial(
 	const { command, signal } = options;
 	const timeout = new AbortController();
 	let timer: NodeJS.Timeout | undefined;
+
 	// Waiting for other trials does not count against the time limit, and a start has a limit of its own.
 	const inTurn: StartQueue["run"] = async (start) => {
 		clearTimeout(timer);
@@ -159,6 +166,7 @@ async function runTrial(
 		timer = setTimeout(() => timeout.abort(), TRIAL_TIMEOUT_MS);
 		return result;
 	};
+
 	const dependencies = onThisMachine(command, folder, AbortSignal.any([signal, timeout.signal, done]));
 	const trial = new Trial({ ...options, inTurn }, dependencies);
 	let reason = "the trial ended early";
@@ -166,15 +174,20 @@ async function runTrial(
 		await scenario(trial);
 	} catch (error) {
 		signal.throwIfAborted();
-		if (timeout.signal.aborted) reason = `the trial took more than ${TRIAL_TIMEOUT_MS / 1_000} s`;
-		else if (error instanceof NotReached) reason = error.message;
-		else if (error instanceof Error && "syscall" in error) {
+		if (timeout.signal.aborted) {
+			reason = `the trial took more than ${TRIAL_TIMEOUT_MS / 1_000} s`;
+		} else if (error instanceof NotReached) {
+			reason = error.message;
+		} else if (error instanceof Error && "syscall" in error) {
 			reason = `the node ${trial.process.ending ?? `is unreachable: ${error.message}`}`;
-		} else if (!done.aborted) throw error;
+		} else if (!done.aborted) {
+			throw error;
+		}
 	} finally {
 		clearTimeout(timer);
 		await trial.stop();
 	}
+
 	return { trial, reason };
 }
 
@@ -184,6 +197,7 @@ function checkInvariant(id: InvariantId, trials: readonly Trial[]): Outcome {
 	if (trials.every((trial) => sentIn(trial).length === 0)) {
 		return { is: "not reached", reason: "the node never sent anything" };
 	}
+
 	try {
 		for (const trial of trials) INVARIANTS[id](sentIn(trial), trial.id);
 		return { is: "passed" };

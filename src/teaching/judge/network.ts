@@ -75,9 +75,11 @@ export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: L
 	const firstPort = await ports.row();
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
 	const network = new TestNetwork(options, firstPort, folder);
+
 	options.report(
 		`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`,
 	);
+
 	try {
 		await network.start();
 		const undisturbed: Measurement[] = [];
@@ -153,13 +155,16 @@ class TestNetwork {
 		const isReachable = (peer: number): boolean => !nodesCutOffFrom(id, this.#cutLinks).includes(peer);
 		// If the links to all of a restarted node's peers are cut, give it one more peer that it can reach.
 		if (!peers.some(isReachable)) peers.push(...[...this.#running.keys()].filter(isReachable).slice(0, 1));
+
 		const program = this.#programs.start(this.#options.command, id, peers, {});
 		this.#running.set(id, program);
 		program.node.onEntry((entry) => this.#onLogEntry(id, entry));
 		void this.#reportCrash(id, program);
 		this.#applyConditions();
+
 		const falseAtTimeout = sleep(this.#options.startWithinMs, false, { ref: false });
 		if (await Promise.race([program.listening, falseAtTimeout])) return;
+
 		program.kill();
 		const { stderrTail } = await program.ended;
 		throw new CommandError(`a node did not start listening on its {port}. ${stderrTail}`.trim());
@@ -174,9 +179,11 @@ class TestNetwork {
 	#onLogEntry(id: number, entry: LogEntry): void {
 		if ("error" in entry) return;
 		this.#onMessage(id, entry);
+
 		// Record only primes that this node found itself. The exponent 2 is a dummy, used in introductions and test
 		// broadcasts.
 		if (entry.received === true || entry.msg_originator !== id || entry.data === null || entry.data === 2) return;
+
 		const times = this.#findTimes.get(entry.data) ?? new Map<number, number>();
 		if (!times.has(id)) times.set(id, performance.now());
 		this.#findTimes.set(entry.data, times);
@@ -216,11 +223,13 @@ class TestNetwork {
 				if (!received) result.unrelatedPrimes++;
 				return;
 			}
+
 			// Count all other messages towards the broadcast's cost, including user-defined types, which may help to spread
 			// it.
 			lastActivityAt = performance.now();
-			if (!received) result.messages++;
-			else if (isBroadcast && missing.delete(id)) {
+			if (!received) {
+				result.messages++;
+			} else if (isBroadcast && missing.delete(id)) {
 				result.lastNode = id;
 				result.latencyMs = lastActivityAt - startedAt;
 			}

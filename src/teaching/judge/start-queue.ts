@@ -36,6 +36,7 @@ export class StartQueue {
 		const { promise: turn, resolve: endTurn } = Promise.withResolvers<void>();
 		this.#lastTurn = turn;
 		await previous;
+
 		try {
 			if (this.#timedOut !== undefined) return this.#timedOut;
 			if (!this.#mustRunAlone) {
@@ -43,6 +44,7 @@ export class StartQueue {
 				const result = await this.#attempt(start, endTurn);
 				const { ending, stdout, stderr } = result.node;
 				if (!hasCompany || ending === null || !PROGRAM_IN_USE.test(stdout + stderr)) return result;
+
 				this.#mustRunAlone = true;
 				this.#onProgramInUse();
 			}

@@ -29,7 +29,9 @@ export function onThisMachine(command: readonly string[], folder: string, signal
 		listen: async (port, onConnection) => {
 			const server = createServer((socket) => onConnection(connectionOf(socket)));
 			await once(server.listen(port, HOST), "listening");
-			return () => void server.close();
+			return () => {
+				server.close();
+			};
 		},
 		start: (port, peers) => {
 			signal.throwIfAborted();
@@ -43,9 +45,15 @@ export function onThisMachine(command: readonly string[], folder: string, signal
 function connectionOf(socket: Socket): Connection {
 	socket.setNoDelay(true).on("error", () => {});
 	return {
-		read: (onBytes, onEnd) => void socket.on("data", onBytes).on("end", onEnd).on("close", onEnd),
-		write: (bytes) => void socket.write(bytes),
-		close: () => void socket.destroy(),
+		read: (onBytes, onEnd) => {
+			socket.on("data", onBytes).on("end", onEnd).on("close", onEnd);
+		},
+		write: (bytes) => {
+			socket.write(bytes);
+		},
+		close: () => {
+			socket.destroy();
+		},
 	};
 }
 
@@ -76,6 +84,7 @@ class ChildUnderTest implements NodeUnderTest {
 
 	async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
 		if (this.isCrashed !== null) return;
+
 		this.isCrashed = this.ending !== null;
 		if (!this.isCrashed) this.#child.kill(signal);
 		await Promise.race([this.#exited, sleep(STOP_TIMEOUT_MS)]);

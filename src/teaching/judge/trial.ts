@@ -114,6 +114,7 @@ export class Trial {
 		this.conversation = new Conversation(dependencies.now);
 		this.periods = options.periods;
 		this.pingWithinMs = this.periods["ping-every"] * PERIOD_FACTOR.max + JITTER_MS + SLACK_MS;
+
 		// The eviction deadline omits the start-up delay JITTER_MS, which is long over by the time a peer becomes stale.
 		this.evictWithinMs = this.periods["stale-after"] + this.periods["evict-every"] + SLACK_MS;
 		this.id = options.firstPort + LOWER_PORTS;
@@ -183,12 +184,14 @@ export class Trial {
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { inTurn = (start) => start() } = this.#options;
 		const { now, canConnect } = this.#dependencies;
+
 		// On a restart, wait until the port is closed. The killed process may briefly keep accepting connections, and must
 		// not be mistaken for the new one.
 		const releaseDeadline = now() + PORT_RELEASE_MS;
 		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id))) {
 			await this.wait(QUIET_MS);
 		}
+
 		const index = this.processes.length;
 		const { problem } = await inTurn(() => {
 			// A second attempt replaces the first, which was not the node's fault.
@@ -208,6 +211,7 @@ export class Trial {
 			isListening = await this.poll(() => canConnect(this.id), startWithinMs - SLOW_START_MS);
 		}
 		if (node.ending !== null) return { node, problem: `the node ${node.ending}` };
+
 		return {
 			node,
 			problem: isListening ? null : await explainUnreachable(this.id, `after ${startWithinMs / 1_000} s`),
@@ -243,12 +247,14 @@ export class Trial {
 		const firstEntry = this.conversation.entries.length;
 		const earlierEnding = this.process.ending;
 		if (earlierEnding !== null) return { is: "not reached", reason: `the node ${earlierEnding}` };
+
 		try {
 			await body();
 			assert(this.process.ending === null, "the node ended");
 			return { is: "passed" };
 		} catch (error) {
 			if (error instanceof NotReached) return { is: "not reached", reason: error.message };
+
 			const evidence = error instanceof CheckFailure ? error.evidence : [];
 			const conversation =
 				evidence.length > 0 ? this.#withHangUps(evidence) : this.conversation.entries.slice(firstEntry);
@@ -257,6 +263,7 @@ export class Trial {
 			}
 			if (!(error instanceof CheckFailure)) throw error;
 			if (this.#wasSuspended) return { is: "not reached", reason: "the judge was suspended; run it again" };
+
 			// Mention any beginner's mistake seen on a link, such as a missing newline, since it probably caused the failure.
 			const [mistake] = this.peers.flatMap(({ links }) => links).flatMap((link) => link.mistake ?? []);
 			return {
@@ -295,6 +302,7 @@ export class Trial {
 			const result = await condition();
 			if (result !== false && result !== undefined) return result;
 			if (hadExited || now() > deadline) return undefined;
+
 			// Poll less often as the wait gets longer, but do not sleep past the deadline.
 			const pauseMs = Math.min((now() - startedAt) / 10, MAX_POLL_INTERVAL_MS, deadline - now());
 			await this.wait(Math.max(pollIntervalMs, pauseMs));

@@ -24,11 +24,14 @@ export function useVisitorsUrl(): string | null | undefined {
 			const response = await fetch(serverUrl("visitors"), { signal: AbortSignal.timeout(2 * URL_CHECK_INTERVAL_MS) });
 			if (response.status === 404) clearInterval(timer);
 			if (!response.ok) return;
+
 			const body = (await response.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };
 			for (const { id, name } of body.visitors) network.visitorNames.set(id, name);
 			setUrl(body.url);
 		};
-		const refresh = (): void => void load().catch(() => {});
+		const refresh = (): void => {
+			load().catch(() => {});
+		};
 		refresh();
 		const timer = setInterval(refresh, URL_CHECK_INTERVAL_MS);
 		return () => clearInterval(timer);

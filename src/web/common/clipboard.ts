@@ -25,6 +25,7 @@ async function writeToClipboard(text: string): Promise<boolean> {
 		const area = Object.assign(document.createElement("textarea"), { value: text, className: "sr-only" });
 		document.body.append(area);
 		area.select();
+
 		const isCopied = document.execCommand("copy");
 		area.remove();
 		return isCopied;

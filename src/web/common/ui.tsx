@@ -82,6 +82,7 @@ export function useDrawingSize() {
 		observer.observe(box.current!);
 		return () => observer.disconnect();
 	}, []);
+
 	const width = widthPx / zoom;
 	const svgSize = (height: number) => ({ width: widthPx, height: height * zoom, viewBox: `0 0 ${width} ${height}` });
 	return { box, width, windowHeight: document.documentElement.clientHeight / zoom, svgSize };

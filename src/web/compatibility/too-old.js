@@ -5,6 +5,7 @@
 	var isNewEnough =
 		"toSorted" in Array.prototype && "DecompressionStream" in window && CSS.supports("color", "oklch(0 0 0)");
 	if (isNewEnough) return;
+
 	var notice = document.createElement("main");
 	notice.setAttribute("role", "alert");
 	notice.textContent = "This browser is too old for this page. It needs OLDEST_BROWSERS, or a later version.";

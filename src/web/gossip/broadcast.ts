@@ -79,6 +79,7 @@ const MAX_GAP_FACTOR = 25;
  */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
+
 	// Find when the prime was first announced. That can be long after `find.found`, if the node announced it only after
 	// being reset and finding it again.
 	const [firstSent = find.found] = find.hops
@@ -86,6 +87,7 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 		.toSorted((a, b) => a - b);
 	const start = firstSent - find.found > MAX_ANNOUNCE_DELAY_SECONDS ? firstSent : find.found;
 	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - start));
+
 	// When each node first received the message. The nodes' clocks may differ, so times are clamped: no copy arrives
 	// before it was sent, or is forwarded before it arrived.
 	const informedMs = new Map<number, number>();
@@ -98,6 +100,7 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 			return { ...hop, sentMs, arrivedMs };
 		});
 	hops.sort((a, b) => a.arrivedMs - b.arrivedMs);
+
 	const positionOf = createReplayScale(hops.flatMap(({ sentMs, arrivedMs }) => [sentMs, arrivedMs]));
 	const firstCopies = new Map<number, Transmission | null>([[find.finder, null]]);
 	const outcomeOf = ({ from, to, sent, received, news: isFirst }: Hop): Transmission["outcome"] => {
@@ -107,6 +110,7 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 		const isOverdue = now - Math.max(sent ?? 0, pausedUntil) > LOST_AFTER_SECONDS;
 		return isOverdue || network.isCut(from, to) ? "lost" : "in transit";
 	};
+
 	const transmissions = hops.map((hop) => {
 		const { from, to, ttl, sentMs, arrivedMs } = hop;
 		const timing = { arrivedMs, start: positionOf(sentMs), end: positionOf(arrivedMs) };
@@ -156,6 +160,7 @@ function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 	const medianGap = gaps.toSorted((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 1;
 	const shortenedTimes = [0];
 	for (const gap of gaps) shortenedTimes.push(shortenedTimes.at(-1)! + Math.min(gap, MAX_GAP_FACTOR * medianGap));
+
 	const total = shortenedTimes.at(-1) || 1;
 	const positions = new Map(times.map((time, index) => [time, shortenedTimes[index]! / total]));
 	return (ms) => positions.get(ms)!;

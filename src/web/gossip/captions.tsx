@@ -53,12 +53,14 @@ export function captionOf(props: CaptionProps): Caption {
 			emphasis: describeSpread(broadcast),
 		};
 	}
+
 	const informed = new Set(informedNodes(broadcast, position));
 	const missed = nodes
 		.filter((node) => isRunning(node) && node.wasPresent && node.hasConfirmed !== null && !informed.has(node.id))
 		.map(({ id }) => id);
 	const headline = `Reached ${formatInt(informed.size)} of ${formatInt(informed.size + missed.length)} nodes`;
 	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
+
 	const inTransit = broadcast.transmissions.filter(({ outcome }) => outcome === "in transit").length;
 	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
 	if (broadcast.transmissions.length === 0) {
@@ -67,6 +69,7 @@ export function captionOf(props: CaptionProps): Caption {
 			detail: "It has no connections.",
 		};
 	}
+
 	return missed.length > 0
 		? { headline, ...explainMiss(broadcast, context.links, missed) }
 		: describeSuccess(broadcast, props);
@@ -84,21 +87,25 @@ function isRunning({ absence }: ShownNode): boolean {
 function describeStart(nodes: readonly ShownNode[]): Caption {
 	const started = nodes.filter(({ absence }) => absence !== "starting").length;
 	const running = nodes.filter(isRunning).length;
+
 	if (started < nodes.length || started === 0) {
 		const headline = started === 0 ? "The nodes are starting" : `${started} of ${nodes.length} nodes have started`;
 		return { headline, detail: "Once all are connected, one of them sends a message to the others." };
 	}
+
 	if (nodes.length === 1) {
 		const detail =
 			"It is searching alone. Start another node with --peers set to this node's port, and they will share work and results.";
 		return { headline: "One node, with no peers", detail };
 	}
+
 	if (running < 2) {
 		return {
 			headline: `${running === 0 ? "No" : "Only one"} node is running`,
 			detail: network.cluster !== null && "Click a node to start it.",
 		};
 	}
+
 	// Explain the wait: a cluster's first rumour (test broadcast) starts only when all nodes are connected.
 	const reached = reachableNodes(network.links, nodes.find(isRunning)!.id);
 	if (network.cluster !== null && nodes.some((node) => isRunning(node) && !reached.has(node.id))) {
@@ -107,6 +114,7 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 			detail: "Once they are, one of them sends a message to the others.",
 		};
 	}
+
 	return {
 		headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting",
 		detail: HOW_GOSSIP_WORKS,
@@ -122,10 +130,12 @@ function explainDuringReplay({ kind, link, links }: RumourContext, nodes: readon
 		};
 	}
 	if (kind === "new link") return { emphasis: describeNewLink(link) };
+
 	const ends = network.namesOf([link.a, link.b]);
 	if (kind === "cut") {
 		return { emphasis: `You cut the link between ${ends}.`, detail: "Does the rumour still reach every node?" };
 	}
+
 	return { emphasis: `${ends} are connected again.` };
 }
 
@@ -145,17 +155,20 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 			detail: "No server was involved.",
 		};
 	}
+
 	if (context.kind === "cut" && context.previous !== null) {
 		return {
 			headline: `It still ${reachedAll}`,
 			...explainCut(broadcast, firstCopyOver(context.previous, context.link), fallback),
 		};
 	}
+
 	const cost = describeCost(broadcast);
 	const emphasis = `This test message ${reachedAll} in ${timeToSpread(broadcast)}.`;
 	if (network.cluster === null || network.isClass) {
 		return { headline: `The rumour ${reachedAll}`, emphasis, detail: cost };
 	}
+
 	const cuts = network.cluster.cut.length;
 	const challenge = cuts === 0 ? " Click a link to cut it." : ` ${plural(cuts, "link")} cut: try another.`;
 	return { headline: "Can you stop the rumour?", emphasis, detail: [cost, challenge] };
@@ -300,6 +313,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	);
 	const total = confirmed.length + unconfirmed.length;
 	const prime = <Mersenne exponent={find.exponent} />;
+
 	// The header names the largest prime, so say why this newer one is not the same.
 	const isLate = network.finds.some(
 		({ exponent, found, agreed }) => exponent > find.exponent && found < find.found && Object.keys(agreed).length > 0,
@@ -308,6 +322,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 		`${network.nameOf(find.finder)} ${isLate ? "filled a gap with the smaller prime" : "found the prime"} `,
 		prime,
 	];
+
 	// Don't say that the nodes agree if the prime was never sent. With a student's unfinished function, isolated nodes
 	// each find the same primes on their own.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {
@@ -316,33 +331,40 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 			detail: "It was not sent to any other node. A node without peers has to find every prime itself.",
 		};
 	}
+
 	const count = unconfirmed.length === 0 ? `All ${total}` : `${confirmed.length} of ${total}`;
 	let detail = total < 2 ? "" : `${count} agree.`;
 	const latecomers = confirmed.filter(({ id, wasPresent }) => !wasPresent && !firstCopies.has(id)).length;
 	const joinedLater = latecomers > 0 && firstCopies.size > 1 ? ` ${latecomers} joined later.` : "";
 	detail += joinedLater;
+
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {
 		detail += " The others already knew a larger prime, and skipped this one.";
 	}
+
 	// Say only "received" if any node is a user's own program (it reports no public key), since we cannot see whether it
 	// verified the prime.
 	if (network.states.some(({ key }) => key === "")) detail = `${count} have received it.`;
+
 	// Explain why some nodes have the prime although the diagram says that this message never reached them: they found it
 	// themselves, or learned it on connecting.
 	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
 	if (broadcast.isComplete && bypassed.length > 0) {
 		detail = `${network.namesOf(bypassed, 4)} did not receive this message, but found or learned the prime separately.${joinedLater}`;
 	}
+
 	const isOvertaken = network.states.some(({ biggest_prime }) => biggest_prime > find.exponent);
 	if (isOvertaken && !isLate && unconfirmed.length === 0) detail += " A larger one has followed.";
+
 	const finders = creditedFinders(network.states, find.exponent);
 	if (finders.length > 1) {
 		const names = network.namesOf(finders, 4);
 		const isTie = !hasFalseCredit(network.nodes, find.exponent);
 		detail = isTie ? `${names} each found it.` : `The nodes credit different finders: ${names}.`;
 	}
+
 	return {
 		headline,
 		emphasis: isFromEarlierRun(broadcast, nodes) ? "That was in an earlier run." : describeSpread(broadcast),
@@ -363,10 +385,12 @@ function isFullyObserved({ transmissions }: Broadcast): boolean {
 function describeSpread(broadcast: Broadcast): string {
 	const { firstCopies, transmissions } = broadcast;
 	const { nodes, watchedIds } = network;
+
 	if (isFullyObserved(broadcast)) {
 		if (firstCopies.size < 2) return "";
 		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${countMessages(broadcast)}.`;
 	}
+
 	const sent = transmissions.filter(({ from }) => watchedIds.has(from)).length;
 	const received = transmissions.filter(({ isObserved }) => isObserved).length;
 	const who = nodes.length === 1 ? nodes[0]!.name : "The nodes that report here";
@@ -391,10 +415,12 @@ function silenceNotice(): ComponentChild {
 			}
 		}
 	}
+
 	const silent = [...ages.keys()].filter(
 		(peer) => ages.get(peer)! >= timeout * SILENCE_THRESHOLD && network.hasNode(peer),
 	);
 	if (silent.length === 0) return null;
+
 	const [is, them] = silent.length === 1 ? ["is", "it"] : ["are", "them"];
 	const secondsLeft = Math.max(0, Math.ceil(timeout - Math.max(...ages.values())));
 	const detail = [`the others will drop ${them} in ${secondsLeft} s (`, <dfn>eviction</dfn>, ")."];
@@ -412,6 +438,7 @@ function evictionNotice(): ComponentChild {
 		(peer) => network.hasNode(peer) && states.every(({ peers }) => !peers.has(peer)),
 	);
 	if (gone.length === 0) return null;
+
 	const [has, them] = gone.length === 1 ? ["has", "it"] : ["have", "them"];
 	const emphasis = `${network.namesOf(gone)} ${has} been silent for too long, so the others dropped ${them}.`;
 	return <Explanation emphasis={emphasis} detail="A node can come back at any time." />;
@@ -428,6 +455,7 @@ function falseClaimNotice(): ComponentChild {
 		.filter(({ error, last }) => error.startsWith("false-claim ") && nowSeconds() - last < FALSE_CLAIM_SHOWN_SECONDS);
 	const [first] = claims;
 	if (first?.peer == null) return null;
+
 	const count = claims.filter(({ peer, error }) => peer === first.peer && error === first.error).length;
 	const exponent = Number(first.error.split(" ")[1]);
 	const emphasis = [

@@ -51,6 +51,7 @@ export function PrimeControls({ broadcast, onSelect }: PrimeControlsProps) {
 	if (broadcast === null || broadcast.isRumour) {
 		return primes.length === 0 ? null : <button onClick={() => onSelect(NEWEST_PRIME)}>Back to the primes</button>;
 	}
+
 	const index = primes.indexOf(broadcast.find);
 	const older = primes[index - 1];
 	const newer = primes[index + 1];

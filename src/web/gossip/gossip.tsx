@@ -64,13 +64,18 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const game = useRumourGame(broadcast, hasEnded, nodes, links, send);
 
 	const actionOf = ({ id, name, absence }: ShownNode): NodeAction => {
-		const command = (label: string, path: string): NodeAction => ({ label, run: () => void send(path) });
+		const command = (label: string, path: string): NodeAction => ({
+			label,
+			run: () => void send(path),
+		});
+
 		if (network.foreignNodes.some((foreign) => foreign.id === id)) {
 			return {
 				label: "not controlled by this dashboard",
 				run: () => setError(`${name} does not report to this dashboard, which therefore cannot control it.`),
 			};
 		}
+
 		if (absence === "stopped" && cluster === null) {
 			return {
 				label: "not responding",
@@ -82,6 +87,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 		if (isStopMode) {
 			return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("kill it", `cluster/kill/${id}`);
 		}
+
 		const run = () =>
 			absence === "starting" ? setError("This node has not joined yet.") : void game.startRumour(id, CLICK);
 		return { label: "start a rumour here", run };
@@ -170,6 +176,7 @@ function useShownFind(): Find | undefined {
 	const primeOf = (key: string | null) => [...finds, ...rumours].find((prime) => findKey(prime) === key);
 	if (replayedKey !== NEWEST_PRIME) return primeOf(replayedKey) ?? rumours.at(-1) ?? newest;
 	if (newest === undefined) return isClass ? undefined : rumours.at(-1);
+
 	const isDue = Date.now() - shown.current.since > PRIME_SHOWN_MS;
 	if (isDue && findKey(newest) !== shown.current.key) shown.current = { key: findKey(newest), since: Date.now() };
 	return primeOf(shown.current.key) ?? newest;
@@ -202,8 +209,10 @@ function useRumourGame(
 		// the first prime found replaces the rumour.
 		if (broadcast !== null || network.isClass) network.replayedKey = null;
 		redraw();
+
 		const response = await send(`${node}/rumour${network.isClass ? `?hops=${CLASS_RUMOUR_HOPS}` : ""}`);
 		if (!hasNumbers(response, "msg_originator", "msg_id")) return;
+
 		causes.set(
 			findKey({ exponent: TEST_BROADCAST_EXPONENT, finder: response.msg_originator, msg_id: response.msg_id }),
 			cause,
@@ -242,11 +251,13 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const identified = network.nodes.filter((node) => node.id !== null || !network.isUnreadable(node));
 	const watched = identified.map((node): ShownNode => {
 		const { state, name, index } = node;
+
 		// Use a negative placeholder until the node has reported its id.
 		const id = node.id ?? -1 - index;
 		// A node that confirmed this prime, but has a smaller one now, is assumed to have been reset.
 		const mayHaveForgotten = id in confirmedBy || node.startedOverAt > sentAt;
 		const wasReset = !network.isClass && mayHaveForgotten && state !== null && state.biggest_prime < exponent;
+
 		// The node's state can arrive seconds before its report on the prime.
 		const hasAccepted = id in confirmedBy || (broadcast?.isRumour === false && state?.biggest_prime === exponent);
 		let absence: string = node.isLocked ? "no access" : network.conditionOf(node);

@@ -36,6 +36,7 @@ export function countCuts(links: readonly Edge[], cuts: number) {
 		counts.all++;
 		if (reachableNodes(remaining, start).size < nodes.size) counts.partitioning++;
 	};
+
 	tryCuts(links, 0, cuts);
 	return counts;
 }

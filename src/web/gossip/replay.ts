@@ -34,7 +34,9 @@ export function useReplay(broadcast: Broadcast | null) {
 	const previous = lastRendered.current;
 	lastRendered.current = broadcast;
 	if (broadcast !== null) {
-		if (previous === null || findKey(previous.find) !== findKey(broadcast.find)) playFrom(0);
+		if (previous === null || findKey(previous.find) !== findKey(broadcast.find)) {
+			playFrom(0);
+		}
 		// If more transmissions were reported after the replay had ended, play just the new part.
 		else if (position === 1 && broadcast.transmissions.length > previous.transmissions.length) {
 			playFrom(broadcast.transmissions.findLast(({ arrivedMs }) => arrivedMs <= previous.durationMs)?.end ?? 0);

@@ -64,6 +64,7 @@ export function Ring(props: RingProps) {
 		const start = points.get(a);
 		const end = points.get(b);
 		if (start === undefined || end === undefined) return null;
+
 		const line = { x1: start.x, y1: start.y, x2: end.x, y2: end.y };
 		const label = `${isCut ? "Restore" : "Cut"} the link between ${network.namesOf([a, b])}`;
 		const tabindex = index === 0 ? 0 : -1;
@@ -73,6 +74,7 @@ export function Ring(props: RingProps) {
 			"aria-label": label,
 			onClick: () => onLinkClick(link),
 		};
+
 		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them from all starting
 		// together.
 		const animationDelay = `${-((a * 7 + b * 13) % 50) / 10}s`;
@@ -91,6 +93,7 @@ export function Ring(props: RingProps) {
 		// In a class, receiving a prime is not enough: a node is highlighted only once the student's code has accepted it.
 		const isByCode = network.isClass && broadcast?.isRumour === false;
 		const isOnItsWay = broadcast?.firstCopies.has(node.id) === true && !informed.has(node.id);
+
 		// A node that started after the announcement has the prime from its disk or from a greeting.
 		const isLatecomer = !node.wasPresent && broadcast?.firstCopies.has(node.id) === false;
 		const isInformed = isByCode || isLatecomer ? node.hasConfirmed === true && !isOnItsWay : informed.has(node.id);
@@ -105,6 +108,7 @@ export function Ring(props: RingProps) {
 			isMissed && node.hasConfirmed !== true && "missed",
 			node.absence !== "" && "absent",
 		);
+
 		const status =
 			(isOriginator && "sent it") ||
 			(isInformed && (node.hasConfirmed === null ? "was sent it" : "received it")) ||
@@ -178,7 +182,9 @@ function classifyLinks(
 	for (const copy of transmissions.filter(({ end }) => end <= position)) {
 		if (copy.outcome === "first copy") {
 			linkClasses.set(copy.link, classes("delivered", copy === fallback && "fallback"));
-		} else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) linkClasses.set(copy.link, "duplicate");
+		} else if (copy.outcome === "duplicate" && !linkClasses.has(copy.link)) {
+			linkClasses.set(copy.link, "duplicate");
+		}
 	}
 	return linkClasses;
 }
@@ -194,12 +200,14 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const limits = network.isClass ? CLASS_LIMITS : null;
 	const hasSpokes = count > (limits?.nodesWithHorizontalNames ?? MAX_NODES_WITH_HORIZONTAL_NAMES) && !isCrowded;
 	const maxNameLength = limits?.nameLength ?? (isNarrow ? 11 : 16);
+
 	// If a label such as "5001 Cole" would leave no room for the ring, split it into two lines or show only the port.
 	const linesOf = ({ id, name }: ShownNode): string[] => {
 		const port = String(id);
 		if (!name.startsWith(`${port} `) || !(isNarrow || hasSpokes)) return [truncate(name, maxNameLength)];
 		return count > MAX_NODES_WITH_TWO_LINES ? [port] : [port, truncate(name.slice(port.length + 1), maxNameLength)];
 	};
+
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.flatMap(linesOf).map(({ length }) => length));
 	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 9.2 * longestName;
@@ -213,6 +221,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	});
 	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : maxHeight / 23, (2.1 * radius) / count));
 	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : maxHeight;
+
 	// The cache key for <Memo>. It changes with the size of the ring and the number of nodes.
 	const stamp = `${width} ${radius} ${count}`;
 	return { points: new Map(points), nodeRadius, height, stamp, linesOf, isNarrow, hasSpokes, isCrowded };
@@ -227,8 +236,10 @@ function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }
 	const selector = ["[data-node]", "[data-link]"].find((candidate) => focused.matches(candidate));
 	const step = ARROW_STEPS[event.key];
 	if (selector === undefined || (step === undefined && event.key !== "Enter" && event.key !== " ")) return;
+
 	event.preventDefault();
 	event.stopPropagation();
+
 	const group = [...event.currentTarget.querySelectorAll<SVGElement>(selector)];
 	if (step === undefined) focused.dispatchEvent(new MouseEvent("click", { bubbles: true }));
 	else group.at((group.indexOf(focused) + step) % group.length)?.focus();
@@ -249,6 +260,7 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
 	const [firstLine, secondLine] = layout.linesOf(node);
+
 	// Place the name outside the ring, or below the node if there is only one. Rotated names on the left are flipped, so
 	// that they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
@@ -263,6 +275,7 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 				x: x + gap * dx,
 				y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) - (secondLine === undefined || isCentred ? 0 : 7),
 			};
+
 	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a second line, so that
 	// the ring need not shrink.
 	const nextLine = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };

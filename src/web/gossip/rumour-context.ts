@@ -44,6 +44,7 @@ export function useRumourContext(
 	// connected, because a newly opened page receives the latest rumour before the links.
 	if (snapshot.current.key !== key || !wasConnected.current) snapshot.current = { key, links };
 	wasConnected.current ||= isConnected;
+
 	const cause = causes.get(key) ?? CLICK;
 	return {
 		...cause,
@@ -101,6 +102,7 @@ export function findFallback(
 	if (broadcast === null || kind === "click") return null;
 	if (kind === "new link") return firstCopyOver(broadcast, link);
 	if (previous === null) return null;
+
 	const overCutLink = firstCopyOver(previous, link);
 	const replacement = overCutLink === null ? null : (broadcast.firstCopies.get(overCutLink.to) ?? null);
 	const earlierCopies = previous.transmissions.filter((transmission) => transmission.link === replacement?.link);

@@ -59,12 +59,14 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	for (const transmission of broadcast?.transmissions ?? []) {
 		const { from, to, start, end, outcome } = transmission;
 		if (start >= position || !rows.has(from) || !rows.has(to)) continue;
+
 		const progress = progressOf(transmission, position);
 		const tip = interpolate({ x: x(start), y: y(from) }, { x: x(end), y: y(to) }, progress);
 		const finalClass = transmission === fallback ? "fallback" : LINE_CLASSES[outcome];
 		// A message in transit is drawn as "delivered". Its real outcome is shown only once it arrives.
 		const className = progress < 1 && end > position ? "delivered" : finalClass;
 		paths[className] += `M${x(start).toFixed(1)} ${y(from).toFixed(1)}L${tip.x.toFixed(1)} ${tip.y.toFixed(1)}`;
+
 		// The ttl label goes just before the receiver's row, unless another label is in the way.
 		const share = Math.max(0.5, 1 - (0.4 * rowHeight) / Math.abs(tip.y - y(from)));
 		const label = { ...interpolate({ x: x(start), y: y(from) }, tip, share), ttl: transmission.ttl };

@@ -61,16 +61,19 @@ export class BrowserNode {
 			this.onChange();
 		});
 		this.#worker.addEventListener("error", ({ message }) => this.#onCrash(message || "its script could not be loaded"));
+
 		// Stop the workers when the visitor leaves the page. WebKit would freeze them for its back/forward cache, and a
 		// worker that is frozen in a transaction blocks the database for the next page.
 		addEventListener("pagehide", () => this.#stop());
 		addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
 		const peers = shuffled.slice(0, LINK_COUNT).map(({ id }) => id);
 		const url = new URL(".", location.href).href;
 		const enginePort = this.#engine.port;
 		const options = { url, name, network, peers, kernel, enginePort, benchmarkExponent: TIMED_EXPONENT };
 		this.#send({ type: "join", options }, [enginePort]);
+
 		setTimeout(() => {
 			if (this.status.id === null) this.isolation = "not started";
 			this.onChange();
@@ -128,10 +131,13 @@ export class BrowserNode {
 				unexplainedMs = 0;
 				continue;
 			}
+
 			const hasAnswered = await this.#refreshNetwork();
 			const { nodes, is_class: isClass } = this.#network;
+
 			// Reload if the server now runs different nodes or a class, since this node could never reconnect.
 			if (isClass || (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id)))) return location.reload();
+
 			unexplainedMs = hasAnswered ? unexplainedMs + REQUEST_INTERVAL_MS : 0;
 			if (hasAnswered) this.isolation = unexplainedMs < REFUSED_AFTER_MS ? "connecting" : "refused";
 			else this.isolation = "server gone";
@@ -157,6 +163,7 @@ export class BrowserNode {
 	async #watchVisibilityAndBattery(): Promise<void> {
 		const battery = await (navigator as BatteryNavigator).getBattery?.().catch(() => undefined);
 		this.knowsBattery = battery !== undefined;
+
 		const update = (): void => {
 			const isLow = battery !== undefined && !battery.charging && battery.level < MIN_BATTERY_LEVEL;
 			this.pauseReason = isLow ? "the battery is low" : "";
@@ -164,6 +171,7 @@ export class BrowserNode {
 			this.#send({ type: "rest", isResting: this.pauseReason !== "" });
 			this.onChange();
 		};
+
 		document.addEventListener("visibilitychange", update);
 		battery?.addEventListener("levelchange", update);
 		battery?.addEventListener("chargingchange", update);

@@ -36,7 +36,9 @@ export class Database {
 
 	/** Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids its use. */
 	takeOver(): Promise<void> {
-		return this.#transact("readwrite", "strict", ({ values }) => void values.put(this.#token, OWNER));
+		return this.#transact("readwrite", "strict", ({ values }) => {
+			values.put(this.#token, OWNER);
+		});
 	}
 
 	/** Whether another tab has taken the database over. Resolves after all earlier writes have ended. */
@@ -63,7 +65,9 @@ export class Database {
 				if (owner.result === undefined) {
 					values.put(this.#token, OWNER);
 					this.#writeEverything(stores);
-				} else if (owner.result !== this.#token) values.transaction.abort();
+				} else if (owner.result !== this.#token) {
+					values.transaction.abort();
+				}
 			});
 		});
 	}
@@ -99,6 +103,7 @@ async function connect(): Promise<IDBDatabase> {
 	const request = indexedDB.open(DATABASE_NAME, FORMAT_VERSION);
 	request.addEventListener("upgradeneeded", () => STORES.forEach((store) => request.result.createObjectStore(store)));
 	await finished(request, "success", "error");
+
 	const connection = request.result;
 	// Close the connection when a tab with a later version needs to upgrade the database, which it would otherwise block.
 	connection.addEventListener("versionchange", () => connection.close());

@@ -22,6 +22,7 @@ function App() {
 	const join = async (name: string): Promise<void> => {
 		setError("");
 		setJoining(true);
+
 		try {
 			const [network, kernel] = await Promise.all([
 				fetchNetworkInfo(),
@@ -30,12 +31,15 @@ function App() {
 			if (network.is_class) {
 				const { Student } = await import("../course/class/student.tsx");
 				setJoinedView(<Student name={name} kernel={kernel} />);
-			} else setJoinedView(<Phone node={new BrowserNode(name, network, kernel)} />);
+			} else {
+				setJoinedView(<Phone node={new BrowserNode(name, network, kernel)} />);
+			}
 		} catch {
 			setError("The server is not responding. Check that this device is still on the same network, and try again.");
 			setJoining(false);
 		}
 	};
+
 	useEffect(() => {
 		if (isJoining) void join(nameFromUrl);
 	}, []);

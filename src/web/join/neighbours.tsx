@@ -42,6 +42,7 @@ export function Neighbours({ node, broadcast }: NeighboursProps) {
 		innerPoints.length === 0
 			? "no neighbours yet"
 			: `connected to ${innerPoints.map(({ id }) => node.nameOf(id)).join(", ")}`;
+
 	// The name goes above or below the node, whichever faces away from the centre.
 	const drawNode = ({ id, x, y }: (typeof innerPoints)[number], radius: number, className: string) => (
 		<g key={id} class={className}>
@@ -51,6 +52,7 @@ export function Neighbours({ node, broadcast }: NeighboursProps) {
 			</text>
 		</g>
 	);
+
 	return (
 		<svg class="neighbours" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={`Your node, ${label}`}>
 			{innerPoints.map(({ id, x, y }) => (

@@ -41,22 +41,28 @@ export class BroadcastTracker {
 		const broadcast = toBroadcast(message, null);
 		if (this.latest?.key === broadcast.key) {
 			this.latest = { ...this.latest, sentTo: [...new Set([...this.latest.sentTo, peer])] };
-		} else if (message.msg_originator === ownId && message.ttl > 0) this.latest = { ...broadcast, sentTo: [peer] };
+		} else if (message.msg_originator === ownId && message.ttl > 0) {
+			this.latest = { ...broadcast, sentTo: [peer] };
+		}
 	}
 
 	onReceived(message: AnyMessage, isDuplicate: boolean, acceptedExponents: readonly number[], nowMs: number): void {
 		const { msg_forwarder: peer, msg_originator, ttl } = message;
 		if (!this.#connectedAt.has(peer)) this.#connectedAt.set(peer, nowMs);
 		if (message.msg_type !== "PRIME") return;
+
 		// 1. A new neighbour sends the largest prime that it knows.
 		const isFromNewNeighbour = nowMs - this.#connectedAt.get(peer)! < NEW_NEIGHBOUR_MS;
+
 		// 2. A neighbour repeats a prime that this node has already accepted, for example to introduce
 		//    its finder.
 		const isOldPrime = message.data !== TEST_BROADCAST_EXPONENT && acceptedExponents.includes(message.data);
+
 		// 3. A neighbour introduces another node by repeating a PRIME with the dummy exponent that the
 		//    other node sent earlier.
 		const isNewOriginator = message.data === TEST_BROADCAST_EXPONENT && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
+
 		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);
 		if (!isDuplicate && !isHousekeeping) this.latest = toBroadcast(message, peer);
 	}

@@ -23,6 +23,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const url = new URL(".", location.href).href;
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
+
 	if (node.status.hasMoved) {
 		return (
 			<Stopped title="Your node has moved to another tab" button="Continue here">
@@ -30,6 +31,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 			</Stopped>
 		);
 	}
+
 	if (node.crash !== null) {
 		return (
 			<Stopped title="Your node has stopped" button="Reload">
@@ -37,6 +39,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 			</Stopped>
 		);
 	}
+
 	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
 	const [title, caption] =
 		broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
@@ -105,21 +108,25 @@ function greetingOf(node: BrowserNode): readonly [title: string, caption: string
 	if (node.isolation === "not started") {
 		return ["Your node has not started yet", "If this persists, close any other gimps-node tabs and reload."];
 	}
+
 	if (peers.length === 0 && node.isolation === "server gone") {
 		return [
 			"The server is unreachable",
 			"It has stopped, or this device has left its network. Your node rejoins as soon as it can.",
 		];
 	}
+
 	if (peers.length === 0 && node.isolation === "refused") {
 		return ["The server refused the connection", "It may be full. Your node will keep trying."];
 	}
+
 	if (isStorageFailing) {
 		return [
 			"Your results cannot be saved",
 			"Reload this page. If that does not help, free up some storage on this device.",
 		];
 	}
+
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
 	const caption = `This device is a node in a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
@@ -133,10 +140,12 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	if (exponent === TEST_BROADCAST_EXPONENT) {
 		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	}
+
 	const prime = <Mersenne exponent={exponent} />;
 	if (from === null) {
 		return ["You found a prime", [prime, " is prime. The others do not take your word for it: each one checks it."]];
 	}
+
 	return [`${node.nameOf(originator)} found a prime`, [prime, `. ${node.nameOf(from)} told you. ${passedOn}`]];
 }
 
@@ -178,6 +187,7 @@ function Work({ node }: { readonly node: BrowserNode }) {
 	}
 	if (testError !== null) return <p class="work bad">{`This browser could not run a test: ${testError}.${totals}`}</p>;
 	if (testing === null) return <p class="work">{`Your node is waiting for its next test.${totals}`}</p>;
+
 	const timeLeft = testing.secondsToGo >= 1 ? `, ${formatDuration(testing.secondsToGo)} to go` : "";
 	return (
 		<p class="work">

@@ -19,7 +19,9 @@ export const clock: Clock = {
 		const delayMs = time - clock.now();
 		if (delayMs <= MAX_TIMEOUT_MS) timer = setTimeout(onTimer, Math.max(0, delayMs));
 	},
-	after: (delayMs, callback) => void setTimeout(callback, delayMs),
+	after: (delayMs, callback) => {
+		setTimeout(callback, delayMs);
+	},
 };
 
 /** The port to the engine's worker (engine-worker.ts), once connectEngine() has been called. */

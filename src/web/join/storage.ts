@@ -44,6 +44,7 @@ export class BrowserStorage {
 	static async open(): Promise<BrowserStorage> {
 		const storage = new BrowserStorage();
 		const database = new Database(storage.#writeEverything);
+
 		// Take over the database before reading it, so that another tab cannot write to it after the read.
 		const stored = await database
 			.takeOver()
@@ -57,18 +58,21 @@ export class BrowserStorage {
 			)
 			.catch(() => null);
 		if (stored === null) return storage;
+
 		const [batches, seed, notes, test] = stored;
 		// IndexedDB returns the batches sorted by [key, seq], as #append() needs them.
 		for (const batch of batches) storage.#append(decodeBatch(batch));
 		storage.#database = database;
 		storage.#notes = decodeNotes(notes);
 		storage.unfinishedTest = decodeTest(test);
+
 		// Keep the stored signing key, unless the node has signed a wrong result with it. Peers reject such a key.
 		const isRetired = (): boolean =>
 			storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
 		if (seed !== undefined && !isRetired()) storage.seed = seed;
 		// Store the new signing key. If that fails, the next visit simply generates another.
 		else await database.write(/* isDurable */ true, storage.#writeEverything).catch(() => {});
+
 		return storage;
 	}
 
@@ -129,6 +133,7 @@ export class BrowserStorage {
 				}
 			}
 		}
+
 		return { rows: Uint32Array.from(rows), finders, notices };
 	}
 
@@ -159,12 +164,15 @@ export class BrowserStorage {
 			for (let seq = from; seq < from + count; seq++) {
 				const batch = this.#journals.get(key)?.[seq - 1]?.batch;
 				if (batch === undefined) break;
+
 				const isFull = bytes >= FULL_RESULT_BYTES || batches.length >= MAX_BATCHES_PER_MESSAGE;
 				if (isFull) return { batches, bytes, remaining: [[key, seq, from + count - seq], ...wants.slice(index + 1)] };
+
 				batches.push(batch);
 				bytes += byteLength(batchText(batch));
 			}
 		}
+
 		return { batches, bytes, remaining: [] };
 	}
 
@@ -179,6 +187,7 @@ export class BrowserStorage {
 	#applyInMemory(change: StateChange): readonly HashedBatch[] {
 		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
 		for (const key of dropKeys) this.#journals.delete(key);
+
 		const added = batches.filter((batch) => this.#append(batch));
 		const notes = this.#notes;
 		this.#notes = {
@@ -201,6 +210,7 @@ export class BrowserStorage {
 		const { key, seq } = hashed.batch;
 		const journal = this.#journals.get(key) ?? [];
 		if (seq !== journal.length + 1) return false;
+
 		journal.push(hashed);
 		this.#journals.set(key, journal);
 		return true;

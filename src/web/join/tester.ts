@@ -80,9 +80,11 @@ export class Tester {
 	cancel(exponent: number): void {
 		const run = this.#running.get(exponent);
 		if (run === undefined) return;
+
 		run.waiting.delete("search");
 		run.onFactor = undefined;
 		if (run.waiting.size > 0) return;
+
 		this.#running.delete(exponent);
 		sendToEngine({ type: "cancel", exponent });
 	}
@@ -112,16 +114,19 @@ export class Tester {
 		if (isDamaged(message)) {
 			return this.#handleMessage({ type: "failed", exponent, reason: "its result has changed in memory" });
 		}
+
 		clearTimeout(this.#idleTimer);
 		if (message.type === "progress") {
 			run.done = message.done;
 			return this.#onStatus({ testing: message });
 		}
+
 		this.#running.delete(exponent);
 		this.#idleTimer = setTimeout(() => this.#onStatus({ testing: null }), IDLE_DELAY_MS);
 		this.#onStatus({ testError: message.type === "failed" ? message.reason : null });
 		if (message.type === "failed") return run.waiting.forEach((resolve) => resolve(null));
 		if (message.type === "factored") return this.#handleFactor(exponent, message.factor, run);
+
 		this.durations.set(exponent, message.seconds);
 		if (exponent > MIN_MEASURED_EXPONENT) this.#timeFactor = message.seconds / exponent ** TIME_POWER;
 		this.#onStatus({ testCount: ++this.#testCount });

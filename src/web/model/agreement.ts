@@ -23,7 +23,10 @@ export function connectivityOf(states: readonly ShownState[], isCut: (a: number,
 		linked.includes(peer) && peers.has(peer) && !isCut(id, peer);
 	const links = states.flatMap((state) => state.linked.flatMap((b) => (hasPeer(state, b) ? { a: state.id, b } : [])));
 	const groups: ReadonlySet<number>[] = [];
-	for (const { id } of states) if (!groups.some((group) => group.has(id))) groups.push(reachableNodes(links, id));
+	for (const { id } of states) {
+		if (!groups.some((group) => group.has(id))) groups.push(reachableNodes(links, id));
+	}
+
 	const isFullMesh = states.every((state) => states.every(({ id }) => id === state.id || hasPeer(state, id)));
 	return { groups: groups.length, isFullMesh };
 }
@@ -51,14 +54,17 @@ export function hasFalseCredit(nodes: readonly NodeLog[], exponent: number): boo
 		copies.filter(({ to, decisions }) => to === id && decisions.some(({ decision }) => ADOPTIONS.has(decision)));
 	return nodes.some(({ state }) => {
 		if (state?.biggest_prime !== exponent) return false;
+
 		const finder = state.biggest_prime_sender;
 		const namesFinder = ({ msg_originator }: Message): boolean => msg_originator === finder;
 		// The user's function has taken the prime from messages that name another originator.
 		const wasNamed = finder === state.id || copies.some((copy) => copy.to === state.id && namesFinder(copy));
 		if (state.respond !== undefined && sourcesOf(state.id).length > 0 && !wasNamed) return true;
+
 		// The finder's log says nothing about another run. After a reset of all nodes, their reports arrive one by one.
 		const creditedAt = state.discoveries.findLast((each) => each.exponent === exponent)?.timestamp ?? Infinity;
 		if (nodes.some((node) => node.state?.id === finder && (node.state.reset ?? 0) > creditedAt)) return false;
+
 		// The supposed finder has itself taken the prime from another node's announcement, and has at most passed it on.
 		const sentTtl = Math.max(0, ...copies.filter(namesFinder).map(({ ttl }) => ttl));
 		return sourcesOf(finder).some(({ timestamp, ttl }) => timestamp >= (state.reset ?? 0) && ttl > sentTtl);

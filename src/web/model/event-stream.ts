@@ -44,6 +44,7 @@ export function openStream(url: string, onUpdate: Listener): () => void {
 			close = () => clearTimeout(timer);
 			onUpdate({ isLost: true, isRefused });
 		};
+
 		const silence = new SilenceTimer(quickAttempts-- > 0 ? QUICK_ATTEMPTS.limitMs : MAX_SILENCE_MS, () => {
 			if (source.readyState === EventSource.OPEN) quickAttempts = QUICK_ATTEMPTS.count;
 			retry();
@@ -53,10 +54,12 @@ export function openStream(url: string, onUpdate: Listener): () => void {
 			source.removeEventListener("error", retry);
 			source.close();
 		};
+
 		const deliver: Listener = (update) => {
 			silence.restart(MAX_SILENCE_MS);
 			onUpdate(update);
 		};
+
 		source.addEventListener("error", retry);
 		for (const event of ["open", "heartbeat"]) source.addEventListener(event, () => deliver({ isLost: false }));
 		for (const event of EVENTS) source.addEventListener(event, ({ data }) => deliver({ event, data }));
@@ -71,16 +74,22 @@ export function openStream(url: string, onUpdate: Listener): () => void {
  */
 export function followServer(onUpdate: Listener): void {
 	const url = serverUrl("nodes/events?heartbeat&undated");
-	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);
+	if (typeof SharedWorker === "undefined") {
+		openStream(url, onUpdate);
+		return;
+	}
+
 	const worker = new SharedWorker(new URL("./event-stream-worker.ts", import.meta.url), { type: "module" });
 	const listening = new AbortController();
 	const { signal } = listening;
+
 	const leaveWorker = (): void => {
 		listening.abort();
 		silence.stop();
 		worker.port.postMessage(null);
 		openStream(url, onUpdate);
 	};
+
 	const silence = new SilenceTimer(MAX_WORKER_SILENCE_MS, () => {
 		onUpdate({ isLost: true });
 		leaveWorker();
@@ -89,10 +98,12 @@ export function followServer(onUpdate: Listener): void {
 		silence.restart();
 		worker.port.postMessage(url);
 	};
+
 	const onMessage = ({ data }: MessageEvent<StreamUpdate>): void => {
 		silence.restart();
 		onUpdate(data);
 	};
+
 	worker.addEventListener("error", leaveWorker, { signal });
 	worker.port.addEventListener("message", onMessage, { signal });
 	worker.port.start();

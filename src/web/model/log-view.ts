@@ -33,8 +33,9 @@ export class LogView {
 	update(nodes: readonly NodeRecord[]): void {
 		for (const node of nodes) {
 			const drawn = this.isPaused ? this.#drawn.get(node) : undefined;
-			if (drawn === undefined) this.#drawn.set(node, node.lines);
-			else {
+			if (drawn === undefined) {
+				this.#drawn.set(node, node.lines);
+			} else {
 				// Even while paused, add copies of the selected message that the node reports late.
 				const late = node.entries.filter((line) => this.isSelectedMessage(line) && !drawn.includes(line));
 				if (late.length > 0) this.#drawn.set(node, [...late, ...drawn]);
@@ -62,7 +63,9 @@ export class LogView {
 	/** For each rule that the student's code has broken, the newest line that shows it. */
 	newestMistakesOf(node: NodeRecord): ReadonlySet<Line> {
 		const byRule = new Map<string, Line>();
-		for (const [line, { mistake }] of this.callsOf(node)) if (mistake !== undefined) byRule.set(mistake.rule, line);
+		for (const [line, { mistake }] of this.callsOf(node)) {
+			if (mistake !== undefined) byRule.set(mistake.rule, line);
+		}
 		return new Set(byRule.values());
 	}
 

@@ -133,7 +133,9 @@ export class Network {
 
 	setServerLost(isLost: boolean): void {
 		this.isServerLost = isLost;
-		if (isLost) for (const node of this.nodes) node.setReachable(null, "");
+		if (isLost) {
+			for (const node of this.nodes) node.setReachable(null, "");
+		}
 		this.onChange();
 	}
 
@@ -143,14 +145,18 @@ export class Network {
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];
-		if (event === "nodes") this.#setNodes(listOf(data));
-		else if (event === "cluster") {
+		if (event === "nodes") {
+			this.#setNodes(listOf(data));
+		} else if (event === "cluster") {
 			this.cluster = s.parse(CLUSTER, data);
 			this.pausedUntil = this.cluster.is_paused ? Infinity : Math.min(this.pausedUntil, Date.now() / 1_000);
-		} else if (event === "find") this.finds = withFind(this.finds, readFind(data));
-		else if (event === "rumour") this.rumours = withFind(this.rumours, readFind(data));
-		else if (event === "pace") this.#addSpeeds(data);
-		else if (event === "reach") {
+		} else if (event === "find") {
+			this.finds = withFind(this.finds, readFind(data));
+		} else if (event === "rumour") {
+			this.rumours = withFind(this.rumours, readFind(data));
+		} else if (event === "pace") {
+			this.#addSpeeds(data);
+		} else if (event === "reach") {
 			node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000), fields["locked"] === true);
 		} else if (event === "state" && node !== undefined) {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
@@ -165,6 +171,7 @@ export class Network {
 			);
 			for (const line of added) this.#copyToForeignLog(line);
 		}
+
 		if (event === "state" || event === "find" || event === "rumour") this.#dropEarlierRuns();
 		if (event === "reach" || event === "state") this.#updateForeignNodes();
 		if (event !== "message" && event !== "state") this.onChange();
@@ -239,11 +246,14 @@ export class Network {
 		const { isReachable, state } = node;
 		if (isReachable === true && state === null) return "starting";
 		if (isReachable === true) return state!.awake ? "awake" : "asleep";
+
 		const process = this.processOf(node);
 		if (process === undefined) return isReachable === null ? "unknown" : "stopped";
+
 		// The cluster has not started this node yet.
 		if (process.pid === null && process.ended_at === null) return "starting";
 		if (isReachable === null) return process.pid === null ? "stopped" : "unknown";
+
 		// The node is not responding. It counts as starting if its process is new or scheduled, and as stopped if the same
 		// process used to respond.
 		const isNewProcess = process.pid !== null && process.pid !== node.pid;
@@ -258,11 +268,15 @@ export class Network {
 			dialler ??= links.get(key)?.dialler ?? null;
 			links.set(key, { key, a: Math.min(a, b), b: Math.max(a, b), dialler, isCut: this.isCut(a, b) });
 		};
+
 		for (const { id, linked, peers, ways: linkInfo, awake } of this.states) {
 			// In the assignment, a connection counts only if the student's function keeps the other node as a peer.
 			const shown = this.cluster?.assignment == null ? linked : linked.filter((peer) => peers.has(peer));
-			if (awake) for (const peer of shown) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
+			if (awake) {
+				for (const peer of shown) add(id, peer, linkInfo.get(peer)?.isDialled === true ? id : null);
+			}
 		}
+
 		for (const [a = 0, b = 0] of this.cluster?.cut ?? []) add(a, b, null);
 		return [...links.values()];
 	}
@@ -296,6 +310,7 @@ export class Network {
 			return acceptances.some(([id, time]) => isAfterStart(Number(id), time));
 		};
 		if (this.finds.every(isCurrent) && this.rumours.every(isCurrent)) return;
+
 		this.finds = this.finds.filter(isCurrent);
 		this.rumours = this.rumours.filter(isCurrent);
 		this.replayedKey = NEWEST_PRIME;
@@ -314,8 +329,9 @@ export class Network {
 	 */
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
-		if (line.kind === "fault") logOf(line.peer)?.append([line]);
-		else {
+		if (line.kind === "fault") {
+			logOf(line.peer)?.append([line]);
+		} else {
 			logOf(line.received ? line.from : line.to)?.append([
 				{ ...line, received: !line.received, duplicate: false, decisions: [] },
 			]);
@@ -324,6 +340,7 @@ export class Network {
 
 	#updateForeignNodes(): void {
 		const { watchedIds, states } = this;
+
 		// Collect the present and former peers (`acquaintances`) of all nodes, and the peers' names from the open links
 		// (`ways`).
 		const peers = new Set(
@@ -331,7 +348,13 @@ export class Network {
 				acquaintances.flatMap(({ peer, only_pinged }) => (only_pinged ? [] : (peer ?? []))),
 			),
 		);
-		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
+
+		for (const { ways } of states) {
+			for (const [id, { name }] of ways) {
+				if (name) this.visitorNames.set(id, name);
+			}
+		}
+
 		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
 		this.foreignNodes = [...peers]
 			.filter((id) => !watchedIds.has(id))
@@ -369,6 +392,7 @@ function describeForeignNode(id: number, states: readonly ShownState[], previous
 	);
 	const linkedSince = states.flatMap(({ ways }) => ways.get(id)?.since ?? []);
 	if (linkedSince.length > 0 && previous?.linked.length) linkedSince.push(previous.joinedAt);
+
 	const found = states.flatMap(({ discoveries }) =>
 		discoveries.flatMap(({ exponent, finder }) => (finder === id ? exponent : [])),
 	);

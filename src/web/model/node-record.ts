@@ -99,12 +99,14 @@ export class NodeRecord {
 		this.#clockLagSeconds = clockLagSeconds;
 		const previousKey = this.state?.key;
 		this.state = readState(raw, clockLagSeconds);
+
 		const { key, reset, started } = this.state;
 		const startedOverAt = reset ?? (previousKey && previousKey !== key ? started : 0);
 		if (startedOverAt > this.startedOverAt) {
 			this.startedOverAt = startedOverAt;
 			this.entries = this.entries.filter((line) => this.#isCurrent(line));
 		}
+
 		this.stateReceivedAt = Date.now();
 		this.id = this.state.id;
 		this.name = this.state.label;
@@ -119,6 +121,7 @@ export class NodeRecord {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;
 		this.#boot = boot;
 		this.#sequence = sequence;
+
 		const latest = entries
 			.slice(Math.max(0, entries.length - newCount))
 			.map((entry) => readLine(entry, this.id ?? 0, boot));

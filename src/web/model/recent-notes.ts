@@ -10,7 +10,9 @@ export class RecentNotes {
 	/** Takes the nodes' current states, and returns the notes to show. */
 	update(states: readonly ShownState[], now: number): string[] {
 		for (const note of states.flatMap(({ hunt }) => hunt?.notes ?? [])) this.#times.set(note, now);
-		for (const [note, at] of this.#times) if (now - at > LINGER_SECONDS) this.#times.delete(note);
+		for (const [note, at] of this.#times) {
+			if (now - at > LINGER_SECONDS) this.#times.delete(note);
+		}
 		return [...this.#times.keys()];
 	}
 }

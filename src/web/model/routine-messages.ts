@@ -35,6 +35,7 @@ export function summarise(
 		else if (rows.length >= maxRows) break;
 		else rows.push(isCollapsed ? { kind: "summary", lines: [line], timestamp: line.timestamp } : line);
 	}
+
 	return rows.map((row) => (row.kind === "summary" && row.lines.length === 1 ? row.lines[0]! : row));
 }
 
@@ -60,6 +61,7 @@ function createRoutineTest(): (line: Line) => boolean {
 			return groupOf(line) !== "prime" || isIntroduction(line) || isCatchUp(line);
 		}
 		if (line.kind === "output" && line.message?.msg_type === "PRIME") return false;
+
 		const pattern = (line.kind === "output" ? line.text : line.error).replaceAll(/\d+/g, "");
 		const isRepeated = seen.has(pattern);
 		seen.add(pattern);

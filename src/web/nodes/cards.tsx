@@ -94,6 +94,7 @@ function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: 
 	);
 	const [{ line, should, error, refusal } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
 	if (line?.kind !== "message") return null;
+
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
 	const outcome = error === undefined ? `should ${should}.` : `failed: ${error}`;
 	const text = refusal === undefined ? `On ${message}, your code ${outcome}` : `${refusal} (on ${message}).`;
@@ -105,14 +106,17 @@ function explainAbsence(node: NodeRecord): string {
 	const { reason } = node;
 	const process = network.processOf(node);
 	if (node.isLocked) return "Restart the dashboard with this node's --http-password-file.";
+
 	// Strip the node's loopback address from the reason, since it means nothing to the user.
 	if (process === undefined) {
 		return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
 	}
+
 	// node.pid is the process that last responded. If it is still the current process, the node is hanging.
 	if (process.pid !== null) return process.pid === node.pid ? `Hanging: ${reason}.` : "Starting.";
 	if (process.ended_at === null) return "Not started yet.";
 	if (process.starts_at === null) return "Stopped. It will not be restarted automatically.";
+
 	return `Exited. It will be restarted in ${secondsUntil(process.starts_at)} s.`;
 }
 

@@ -24,8 +24,10 @@ function describeDecision({ decision, exponent, peer, gap_below }: ShownDecision
 	if (decision === "learned") return `new peer ${name}`;
 	if (decision === "credited") return `credit moved to ${name}`;
 	if (decision === "smaller" && gap_below !== undefined) return "smaller, fills a gap";
+
 	// A user's function may accept another number than the message has, or credit another node than its originator.
 	const other = exponent === undefined || exponent === message.data ? "" : `${exponent} `;
 	if (decision !== "accepted") return other + (FIXED_TEXTS[decision ?? ""] ?? "");
+
 	return `${other}accepted as largest${peer === undefined || peer === message.msg_originator ? "" : `, credit to ${name}`}`;
 }

@@ -91,9 +91,11 @@ function describeAction(line: Line): string {
 			? `received this from ${network.nameOf(line.from)}`
 			: `sent this to ${network.nameOf(line.to)}`;
 	}
+
 	const { message, is_error: isError } = line;
 	const cause = message && ` while handling a ${message.msg_type} from ${network.nameOf(message.msg_forwarder)}`;
 	if (line.is_notice === true) return `overruled your code${cause ?? ""}`;
+
 	return `${isError ? "reported this error" : "printed this"}${cause ?? ""}`;
 }
 
@@ -110,7 +112,12 @@ function Explanation({ message }: { readonly message: Message }) {
 		<>
 			{wasSentAsCatchUp(message) ? CATCH_UP : purpose}{" "}
 			{find !== undefined && (
-				<a href="#gossip" onClick={() => void (network.replayedKey = findKey(find))}>
+				<a
+					href="#gossip"
+					onClick={() => {
+						network.replayedKey = findKey(find);
+					}}
+				>
 					Replay
 				</a>
 			)}

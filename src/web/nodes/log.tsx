@@ -47,32 +47,40 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 	const list = useRef<HTMLDivElement>(null);
 	const rows = view.rowsOf(node);
 	const activeIndex = rows.findIndex((row) => view.selection?.node === node && row === view.selection.line);
+
 	useLayoutEffect(() => {
 		if (view.isPaused) scrollToSelection(list.current!);
 		else list.current!.scrollTop = 0;
 	}, [view.selection, view.isPaused]);
+
 	const select = (row: Row | undefined): void => {
 		if (row !== undefined) view.select(node, row);
 		redraw();
 	};
+
 	const onKeyDown = (event: KeyboardEvent): void => {
 		const step = KEY_STEPS[event.key];
 		if (step === undefined && event.key !== "ArrowRight") return;
+
 		event.preventDefault();
 		if (step === undefined) return select(rows.slice(activeIndex + 1).find(({ kind }) => kind === "summary"));
+
 		const stops: Row[] = rows.filter(({ kind }) => kind !== "summary");
 		select(stops[Math.max(0, Math.min(stops.length - 1, stops.indexOf(rows[activeIndex]!) + step))]);
 	};
+
 	const onScroll = (): void => {
 		if (view.isPaused || list.current!.scrollTop < MIN_SCROLL_PX) return;
 		view.isPaused = true;
 		redraw();
 	};
+
 	const activeId = `log-${node.id ?? node.index}-${activeIndex}`;
 	const calls = view.callsOf(node);
 	const newestMistakes = view.newestMistakesOf(node);
 	const countMistakes = (row: Row): number =>
 		(row.kind === "summary" ? row.lines : [row]).filter((line) => calls.get(line)?.mistake !== undefined).length;
+
 	const drawNotes = (message: Message) => {
 		const decided = describeDecisions(node.decisionsOn(message), message);
 		const call = newestMistakes.has(message) ? calls.get(message) : undefined;
@@ -82,6 +90,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 			should !== undefined && <span class="note bad">{`your code should ${should}`}</span>,
 		];
 	};
+
 	const drawRow = (row: Row, index: number) => {
 		const isActive = index === activeIndex;
 		const isSelected = isActive || (row.kind === "message" && view.isSelectedMessage(row));
@@ -109,6 +118,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 			</div>
 		);
 	};
+
 	const hasLongPorts = network.nodes.some(({ id }) => String(id).length === 5);
 	return (
 		<div class={classes("log", hasLongPorts && "long-ports")}>
@@ -145,6 +155,7 @@ function scrollToSelection(list: HTMLElement): void {
 	const rows = [...list.querySelectorAll<HTMLElement>(selector)];
 	const [first, last] = [rows[0], rows.at(-1)];
 	if (first === undefined || last === undefined) return;
+
 	const lowest = last.offsetTop + last.offsetHeight - list.clientHeight;
 	list.scrollTop = Math.max(lowest, Math.min(list.scrollTop, first.offsetTop));
 }
@@ -159,6 +170,7 @@ function stylesOf(row: Row): (string | false)[] {
 		return [row.kind, ...(row.is_notice === true ? ["notice", isWarning && "suspect"] : [])];
 	}
 	if (row.kind !== "message") return [row.kind, row.kind === "summary" && isStorm(row) && "storm"];
+
 	const isRepetition = isIntroduction(row) || wasSentAsCatchUp(row);
 	return [row.kind, groupOf(row) === "prime" && (isRepetition ? "repetition" : "find"), row.duplicate && "duplicate"];
 }

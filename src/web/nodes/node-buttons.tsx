@@ -9,6 +9,7 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	const { send, error } = useCommands();
 	const { id, name, state, isReachable } = node;
 	if (id === null) return null;
+
 	const sendToNode = async (command: string): Promise<void> => {
 		if ((await send(`${id}/${command}`)) === null) return;
 		// Fetches the new state, so that the effect shows before the node's next event.
@@ -16,12 +17,14 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 		if (response?.ok === true) network.apply("state", { node: node.index, state: await response.json() });
 		network.onChange();
 	};
+
 	const button = (text: string, onClick: () => Promise<unknown>, isDisabled = false) => (
 		<button disabled={isDisabled} onClick={() => void onClick()}>
 			{text}
 			<span class="sr-only"> {name}</span>
 		</button>
 	);
+
 	const isAwake = state?.awake ?? true;
 	const process = network.processOf(node);
 	const isRunning = process?.pid != null;

@@ -60,21 +60,25 @@ export function Nodes() {
 		addEventListener("keydown", onKeyDown);
 		return () => removeEventListener("keydown", onKeyDown);
 	}, []);
+
 	const isAssignment = network.cluster?.assignment != null;
 	useEffect(() => {
 		if (isAssignment && !network.isServerLost) void loadRuleCheck().then(redraw);
 	}, [isAssignment, network.isServerLost]);
+
 	const toggle = (node: NodeRecord): void => {
 		if (chosen.includes(node)) choice = chosen.filter((other) => other !== node);
 		else showCard(node);
 		redraw();
 	};
+
 	const logProps = { view, redraw };
 	const drawCard = (node: NodeRecord) => {
 		const foreign = network.foreignNodes.find(({ record }) => record === node);
 		if (foreign === undefined) return <NodeCard key={node.index} node={node} {...logProps} />;
 		return <ForeignCard key={`foreign ${node.id}`} foreign={foreign} {...logProps} />;
 	};
+
 	return (
 		<section class="nodes" aria-labelledby="nodes-title">
 			<h1 id="nodes-title" class="sr-only">

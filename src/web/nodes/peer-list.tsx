@@ -12,10 +12,12 @@ const STALE_THRESHOLD = 0.7;
 export function PeerList({ node, state }: { readonly node: NodeRecord; readonly state: ShownState }) {
 	const { peers, ways: links, stale_after: timeout } = state;
 	const evicted = node.evictedPeers.toSorted((a, b) => a - b);
+
 	// For a stopped node, freeze the peers' ages at the time of its last report.
 	const now = node.isReachable === true ? nowSeconds() : node.stateReceivedAt / 1_000;
 	const ids = [...peers.keys()].filter((peer) => network.presentIdOf(peer) === peer).toSorted((a, b) => a - b);
 	const { direct = [], indirect = [] } = Object.groupBy(ids, (peer) => (isDirect(state, peer) ? "direct" : "indirect"));
+
 	const drawPeer = (peer: number) => {
 		const age = Math.max(0, now - peers.get(peer)!);
 		const link = links.get(peer);
@@ -26,6 +28,7 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 			</li>
 		);
 	};
+
 	return (
 		<>
 			<dt>Peers</dt>

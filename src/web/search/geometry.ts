@@ -24,6 +24,7 @@ export function timeAxis(start: number, to: number, width: number) {
 	const from = Math.min(start, to - MINUTE);
 	const minInterval = (to - from) / Math.max(2, Math.floor(width / MIN_TICK_DISTANCE));
 	const interval = TICK_INTERVALS.find((candidate) => candidate >= minInterval) ?? minInterval;
+
 	// Ticks are at round local times. After a change to or from summer time they are an hour off.
 	const offset = new Date(from * 1_000).getTimezoneOffset() * MINUTE;
 	const labelOf = (at: number): string => {
@@ -32,10 +33,12 @@ export function timeAxis(start: number, to: number, width: number) {
 		const isMidnight = (at - offset) % DAY === 0;
 		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : formatMinute(at);
 	};
+
 	const ticks: { at: number; text: string }[] = [];
 	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval) {
 		ticks.push({ at, text: labelOf(at) });
 	}
+
 	return { from, to, ticks };
 }
 
@@ -80,8 +83,10 @@ export function stripPaths(strip: ShownStrip, width: number, height: number): Re
 		let top = height;
 		for (const [index, share] of shares.entries()) {
 			if (share <= 0) continue;
+
 			const state = states[index]!;
 			top -= share * height;
+
 			const barHeight = Math.max(share * height, state === "disputed" ? MIN_DISPUTED_HEIGHT : 0);
 			const [x, y, w, h] = [column * columnWidth, Math.max(0, top), columnWidth, barHeight].map((value) =>
 				value.toFixed(2),
@@ -89,6 +94,7 @@ export function stripPaths(strip: ShownStrip, width: number, height: number): Re
 			paths[state] += `M${x} ${y}h${w}v${h}h-${w}z`;
 		}
 	}
+
 	return paths;
 }
 
@@ -116,6 +122,7 @@ export function stripLabels(strip: ShownStrip, width: number): { readonly x: num
 		const columns = Array.from({ length: steps + 1 }, (_, step) => Math.round((step * columnCount) / steps));
 		return columns.map((column) => ({ x: (column * width) / columnCount, text: formatCompact(bounds[column]!) }));
 	}
+
 	const stepFor = (distance: number): number => roundStep(Math.max(1, (end - from) / countFor(distance)));
 	const isInMillions = end > 1e6 && stepFor(LABEL_DISTANCE.short) >= 1e4;
 	const step = stepFor(isInMillions || end <= 1e6 ? LABEL_DISTANCE.short : LABEL_DISTANCE.long);
@@ -123,5 +130,6 @@ export function stripLabels(strip: ShownStrip, width: number): { readonly x: num
 	for (let at = Math.ceil(from / step) * step; at <= end; at += step) {
 		labels.push({ x: stripPosition(strip, at, width) ?? width, text: isInMillions ? `${at / 1e6}M` : formatInt(at) });
 	}
+
 	return labels;
 }

@@ -85,29 +85,35 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 	let visit: s.Parsed<typeof VISIT> | null = null;
 	const redraw = useRedraw();
 	if (search === null) return null;
+
 	const isThisSearch = (stored: s.Parsed<typeof VISIT>): boolean =>
 		stored.search === "" ? stored.at > 0 && stored.settled <= resolvedCount : stored.search === search;
 	try {
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
+
 		// Record the visit at each render. A hidden dashboard is not rendered, so the stored time is when the user last saw
 		// it.
 		localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount, search }));
-		if (isThisSearch(summarised)) visit = summarised;
-		else if (isThisSearch(latest) && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
+		if (isThisSearch(summarised)) {
+			visit = summarised;
+		} else if (isThisSearch(latest) && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
 			visit = latest;
 			localStorage.setItem(SUMMARISED_VISIT_KEY, JSON.stringify(latest));
 		}
 	} catch {
 		// Without localStorage there is no summary.
 	}
+
 	if (visit === null) return null;
 	const { at, settled } = visit;
+
 	const close = (): void => {
 		localStorage.removeItem(SUMMARISED_VISIT_KEY);
 		redraw();
 	};
+
 	const finds = network.finds.filter(({ found }) => found > at);
 	const restarted = network.nodes.filter(({ state }) => state !== null && state.started > at);
 	const restarts = restarted.map(({ name, state }) => `${name} at ${formatDate(state!.started)}`);
@@ -127,9 +133,11 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
  */
 function describeRemaining({ club, search }: ShownState): string | null {
 	const { to, frontier, strip, is_left_exact: isExact } = search;
+
 	// Nodes of earlier releases don't report `left`, so fall back to counting the open exponents in the chart's data.
 	const left = search.left ?? sum(strip?.open ?? []);
 	if (to === null || frontier === null || left === 0) return null;
+
 	const ends = club?.ends ?? null;
 	const estimate = ends === null ? "" : `, done in about ${formatDuration(Math.max(1, ends - nowSeconds()))}`;
 	return `${isExact ? "" : "About "}${plural(left, "exponent")} left${estimate}`;
@@ -139,17 +147,20 @@ function describeRemaining({ club, search }: ShownState): string | null {
 function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
+
 	// Check for a finished range before using the speed, which is an average and stays above zero for minutes afterwards.
 	const isDone = states.every(({ search }) => search.above === null && search.frontier === null && search.to !== null);
 	if (isDone) return "The range is done";
 	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
+
 	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only if some nodes do
 	// not report to this dashboard.
 	const estimates =
 		network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
 	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
+
 	const secondsToNext = Math.min(
 		...states
 			.flatMap(longTests)
@@ -160,6 +171,7 @@ function describeRate(): string {
 	if (perSecond > 0) return `A result every ${formatDuration(Math.max(1, 1 / perSecond))}`;
 	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";
 	if (states.every(({ search }) => search.workers === 0)) return "None of these nodes is searching";
+
 	return "The first results are on their way";
 }
 
@@ -173,8 +185,10 @@ function describeLatestPrime() {
 	if (latest === undefined) {
 		return ["No prime found since startup. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
 	}
+
 	const age = Math.max(1, nowSeconds() - latest.found);
 	if (age > RECENT_PRIME_SECONDS) return `No prime found since ${formatDate(latest.found)}.`;
+
 	return [
 		`${network.nameOf(latest.finder)} found `,
 		<Mersenne exponent={latest.exponent} />,

@@ -32,6 +32,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnCount = bounds.length - 1;
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
+
 	/**
 	 * For each lease (a reservation of exponents), the node that holds it; undefined if that node does not report to this
 	 * dashboard. A lease identifies its holder by a prefix of its public key.
@@ -39,16 +40,19 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const holders = search.leases.map(({ key }) =>
 		network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),
 	);
+
 	// strip.holders lists the leases in each column, as indexes of search.leases.
 	const visibleHolders = [...new Set(strip.holders.flat())].map((lease) => holders[lease]);
 	const workingNodes = network.nodes.filter((node) => visibleHolders.includes(node));
 	const otherCount = visibleHolders.filter((node) => node === undefined).length;
+
 	const legendItem = (shape: string, colour: string, text: string) => (
 		<li>
 			<span class={`swatch ${shape}`} style={{ background: colour }} />
 			{text}
 		</li>
 	);
+
 	return (
 		<figure class="strip">
 			<figcaption>

@@ -93,6 +93,7 @@ export function SpeedChart() {
 	const step = roundStep(max / 3);
 	const stepCount = Math.ceil(max / step);
 	const y = (value: number): number => CHART.baseline - ((CHART.baseline - 10) * value) / (stepCount * step);
+
 	const drawData = (x: TimeScale) => {
 		/** Builds an SVG path from one value per sample. Missing values leave gaps in the line. */
 		const pathOf = (values: readonly (number | null | undefined)[]): string => {
@@ -117,6 +118,7 @@ export function SpeedChart() {
 			</>
 		);
 	};
+
 	// A sample of 0 may date from before the nodes began to search.
 	const latest = totals.at(-1) ?? 0;
 	const caption = [

@@ -61,7 +61,9 @@ export function createProbes(variant: Variant, kernel: KernelInstance): Probes {
 	const globalsAddress = addressOf(globals.buffer);
 	const entry = (name: string): ((argument: number) => void) => {
 		const call = library.getFunction(entryPrefix + name, ["pointer", "i32"]);
-		return (argument) => void call(globalsAddress, argument);
+		return (argument) => {
+			call(globalsAddress, argument);
+		};
 	};
 	const runPass = entry("runPass");
 	return {
@@ -91,6 +93,7 @@ function probeModule(variant: Variant): Module {
 	emitArithmetic(e, "multiplyAdds", 0);
 	emitArithmetic(e, "mixed", ADDITION_CHAINS);
 	emitStream(e);
+
 	const loops = parse(e.description()).functions;
 	return { ...kernel, globals: [...kernel.globals, COUNTER], functions: [...counting, ...loops] };
 }
@@ -102,6 +105,7 @@ function withCounter(body: Body, shared: ReadonlySet<string>): Statement[] {
 		const statements: Statement[] = operations.length === 0 ? [...steps] : [...steps, addToCounter(operations.length)];
 		if (end === undefined) return statements;
 		if (!("bodies" in end)) return [...statements, end];
+
 		const [first, second] = end.bodies;
 		return [...statements, { ...end, bodies: [withCounter(first, shared), withCounter(second, shared)] }];
 	});

@@ -12,10 +12,13 @@ const profile = (...args: string[]) =>
 test("the passes have about the operations of two FFTs", { timeout: 120_000 }, async ({ skip }) => {
 	const kernel = availableKernels()[0]!;
 	skip(!isNative(kernel), "the limits are measured in machine code, which does not run here");
+
 	const { stdout } = await profile("1257787", "0.1");
 	expect(stdout).toContain("64K words");
+
 	const rows = [...stdout.matchAll(/^\| (?:rows|columns) \| ([\d,]+)(?: \| [\d.]+){5} \|$/gm)];
 	expect(rows).toHaveLength(2);
+
 	const counted = rows.reduce((sum, [, count]) => sum + Number(count!.replaceAll(",", "")), 0);
 	// 2^15 complex points take 7.5 stages of radix 4, each with 7 operations for each point.
 	const twoFfts = (2 * 7.5 * 7 * 2 ** 15) / lanesOf(kernel);

@@ -56,6 +56,7 @@ export class Contender {
 
 	async takeTurn(): Promise<void> {
 		if (this.endedAt !== undefined) return;
+
 		this.#send("SIGCONT");
 		this.#turnBeganAt = performance.now();
 		await sleep(TURN_MS);
@@ -97,8 +98,10 @@ export class Contender {
 		if (/stage 2 GCD complete|No work to do/i.test(line)) this.endedAt ??= this.clock();
 		const [, percent] = /([\d.]+)%(?: complete|\])/.exec(line) ?? [];
 		if (percent === undefined || line.includes("stage 2")) return;
+
 		const worker = Number(/^\[Worker #(\d+)/.exec(line)?.[1] ?? 1) - 1;
 		const exponent = this.#work.exponents[worker]!;
+
 		// At record size, mprime's percentage is too coarse for single iterations.
 		const [, iteration] = /Iteration: (\d+)/.exec(line) ?? [];
 		const done = iteration === undefined ? Number(percent) / 100 : Number(iteration) / exponent;

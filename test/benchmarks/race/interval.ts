@@ -12,6 +12,7 @@ export function withInterval(values: readonly number[]): string {
 	const average = mean(values);
 	const degrees = values.length - 1;
 	if (degrees === 0) return average.toFixed(3);
+
 	const standardError = Math.sqrt(mean(values.map((value) => (value - average) ** 2)) / degrees);
 	const quantile = QUANTILES[degrees - 1] ?? 1.96 + 2.6 / degrees;
 	return `${average.toFixed(3)} ± ${(quantile * standardError).toFixed(3)}`;

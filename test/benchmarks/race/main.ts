@@ -65,24 +65,30 @@ async function main(): Promise<void> {
 	if (!(Number(options.rounds) >= 1 && Number(options.seconds) > 0)) {
 		throw new Error("--rounds and --seconds take positive numbers");
 	}
+
 	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || !isBusy);
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
+
 	for (const path of untuned) {
 		const remedy = "run its Options/Benchmark with all FFT implementations and a worker on each core";
 		console.log(`${basename(path)} is untuned, since it has no gwnum.txt. To race it at its best, ${remedy}.`);
 	}
+
 	console.log(`Seconds of ${isBusy ? "processor" : "wall"} time for the whole work.\n`);
 	const columns = ["work", "ours", ...rivals.flatMap((path) => [basename(path), `ours : ${basename(path)}`])];
 	printRow(columns);
 	printRow(columns.map(() => "---"));
+
 	const results: Round[][] = [];
 	for (const work of kinds.flatMap((kind) => listWork(kind, options))) {
 		const rounds: Round[] = [];
 		while (rounds.length < Number(options.rounds)) {
 			await startAll(work);
 			rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
-			for (const { failure } of contenders) if (failure !== undefined) throw new Error(failure);
+			for (const { failure } of contenders) {
+				if (failure !== undefined) throw new Error(failure);
+			}
 			killAll();
 		}
 		printResult(work, rounds);
@@ -115,14 +121,17 @@ async function race(work: Work, count: number): Promise<Round[]> {
 		while (contenders.some(({ endedAt }) => endedAt === undefined)) await takeTurns();
 		return [contenders.map(secondsOfStages)];
 	}
+
 	while (allRun() && contenders.some(({ reported }) => reported.from === Infinity)) await takeTurns();
 	const edges = [contenders.map((each) => each.clock())];
 	while (edges.length <= count) {
 		for (let ms = 0; ms < 1_000 * Number(options.seconds) && allRun(); ms += TURN_MS) await takeTurns();
 		edges.push(contenders.map((each) => each.clock()));
 	}
+
 	while (allRun() && contenders.some(({ reported }, i) => reported.to < edges[count]![i]!)) await takeTurns();
 	if (!allRun()) return [contenders.map((each) => [secondsForAll(each, each.reported)])];
+
 	return edges
 		.slice(1)
 		.map((ends, round) =>

@@ -31,15 +31,19 @@ export function commandFor(path: string, work: Work, folder: string, settings: S
 			JSON.stringify({ ...work, ...settings }),
 		];
 	}
+
 	if (statSync(path, { throwIfNoEntry: false })?.isFile() !== true) {
 		throw new Error(`${path} is neither the program mprime nor a clone in which npm run build has run`);
 	}
+
 	writeFileSync(join(folder, "prime.txt"), mprimeSettings(work, settings));
 	const sections = work.exponents.map((exponent, i) => `[Worker #${i + 1}]\n${assignment(exponent, work)}\n`);
 	writeFileSync(join(folder, "worktodo.txt"), sections.join(""));
+
 	const command = [path, "-d", `-W${folder}`];
 	if (!settings.tunes) return command;
 	copyBenchmarks(benchmarksOf(path), folder);
+
 	// mprime's own large pages must be reserved by root. This gives it transparent ones, as we have.
 	return ["env", "GLIBC_TUNABLES=glibc.malloc.hugetlb=1", ...command];
 }

@@ -12,6 +12,7 @@ test("a race against a clone prints a ratio with its interval", async ({ skip })
 	const race = bed.run([ROOT, ...args], { program: [process.execPath, `${import.meta.dirname}/main.ts`] });
 	expect((await race.ended).code, race.stderr).toBe(0);
 	expect(race.stdout).toMatch(/^\| PRP, M20000003 \| [\d,]+ \| [\d,]+ \| [\d.]+ ± [\d.]+ \|$/m);
+
 	const ratio = /([\d.]+) ±/.exec(race.stdout)![1]!;
 	expect(race.stdout).toContain(`| geometric mean |  |  | ${ratio} |\n| worst |  |  | ${ratio} |`);
 });

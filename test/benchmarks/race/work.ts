@@ -30,6 +30,7 @@ const P_MINUS_1_CASES = [
 export function listWork(kind: string, options: { readonly exponents?: string; readonly bits?: string }): Work[] {
 	const exponents = options.exponents?.split(",").map((text) => primeFrom(Number(text)));
 	const cores = availableParallelism();
+
 	const trial = (exponent: number, bits: number): Work => {
 		return {
 			name: `trial factoring, M${exponent} to 2^${bits}`,
@@ -37,6 +38,7 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 			search: { method: "TF", from: bits - 1, bits },
 		};
 	};
+
 	const pMinusOne = (exponent: number, { gib, b2 }: (typeof P_MINUS_1_CASES)[number]): Work => {
 		const memoryMib = Math.round((gib * 1024 * exponent) / MODELLED_EXPONENT);
 		return {
@@ -46,6 +48,7 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 			search: { method: "P-1", b1: 50_000, b2 },
 		};
 	};
+
 	switch (kind) {
 		case "tf": {
 			const depths = options.bits?.split(",").map(Number) ?? [70, 75, 77, 81];

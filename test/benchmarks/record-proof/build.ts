@@ -48,18 +48,21 @@ async function runEngine({ exponent, power, file }: MadeUpProof, middles: number
 		.test(exponent, { kind: "PRP", proof: { power, file }, onProgress: ({ kind }) => (isFolded ||= kind === "verify") })
 		.then(() => "the test has a result", String)
 		.then((reason) => (whyEnded = reason));
+
 	try {
 		using meter = new Meter(await until("a compute process runs", () => descendants(process.pid)[0]), dataDir);
 		if (!isBegun) {
 			await waitUntil("the proof is begun", () => existsSync(unverified));
 			meter.endStep("resuming the finished test");
 		}
+
 		await waitUntil("the middles are built", () => statSync(unverified).size > proofFileBytes(exponent, middles));
 		const seconds = meter.endStep(isBegun ? "resuming and ending the last middle" : `building ${middles} middles`);
 		if (middles < power) {
 			const total = (seconds * exponentiations(power)) / exponentiations(middles);
 			return console.log(`all ${power}, extrapolated: ${Math.round(total)} processor s`);
 		}
+
 		await waitUntil("the proof is folded", () => isFolded);
 		meter.endStep("folding by the builder");
 	} finally {
@@ -78,6 +81,7 @@ async function skipMiddles({ exponent, power }: MadeUpProof, middles: number, da
 	const level = power - 1;
 	truncateSync(path, encodeHeader(power, `M${exponent}`).length + proofFileBytes(exponent, middles));
 	for (let i = middles; i < level; i++) appendFileSync(path, randomResidue(exponent));
+
 	const depths = Array.from({ length: level - 2 }, (_, i) => level - 1 - i);
 	const context = { signal: new AbortController().signal, onWarning: console.error };
 	const save = new StageSave(`${path}.stage`, plainBytes(exponent), context);
@@ -92,6 +96,7 @@ async function makeUpTest({ exponent, power }: MadeUpProof, dataDir: string): Pr
 	const folder = residueFolder(dataDir, exponent);
 	const residues = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: console.error });
 	for (const iteration of residues.points) residues.add(iteration, randomResidue(exponent));
+
 	const final = withChecksum({ iteration: exponent, shift: 0, residue: (await residues.read(exponent))! });
 	const gerbicz = { block: gerbiczBlockLength(exponent), product: final.residue, checkDue: false, final };
 	await new SaveStore(testsFolder(dataDir), saveName(exponent, "PRP"), console.error).write({

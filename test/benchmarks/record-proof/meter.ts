@@ -28,6 +28,7 @@ export class Meter {
 		const cpuSeconds = cpuSecondsOf(this.#pid) - this.#earlierCpuSeconds;
 		const time = `${cpuSeconds.toFixed(1)} processor s in ${Math.round((performance.now() - this.#startedAt) / 1_000)} s`;
 		console.log(`${name}: ${time}, memory ${peakMemoryMb(this.#pid)} MB, disk ${Math.round(this.#diskBytes / 1e6)} MB`);
+
 		writeFileSync(`/proc/${this.#pid}/clear_refs`, RESET_PEAK);
 		this.#startedAt = performance.now();
 		this.#earlierCpuSeconds += cpuSeconds;

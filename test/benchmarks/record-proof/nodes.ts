@@ -64,8 +64,10 @@ async function publish({ exponent, power, file }: MadeUpProof, folder: string): 
 	const offer = { exponent, power, bytes: content.length, hash: hash("sha256", content, "base64url") };
 	mkdirSync(join(folder, "proofs"), { recursive: true });
 	writeFileSync(join(folder, "proofs", `${offer.hash}.proof`), content);
+
 	const journal = new JournalMaker();
 	writeFileSync(join(folder, "identity.pem"), journal.pem, { mode: 0o600 });
+
 	const batch = journal.batch([encodeRecord([exponent, "R", "0000000000000001", 1]), encodeRecord(proofToWire(offer))]);
 	const database = await openNodeDatabase({ folder, onReport: console.error });
 	await database.write({ batches: [batch] }, { durable: true });
@@ -89,11 +91,13 @@ async function measureCheck(
 	const before = await waitForSquarings(node, 1);
 	meter.endStep(step);
 	if (before === "refused") return true;
+
 	const after = await waitForSquarings(node, before + squarings);
 	if (after === "refused") {
 		meter.endStep("the rest of the check");
 		return true;
 	}
+
 	const secondsEach = meter.endStep(`${after - before} squarings`) / (after - before);
 	console.log(`all ${runLength}, extrapolated: ${Math.round(secondsEach * runLength)} processor s`);
 	return false;
@@ -105,8 +109,10 @@ async function waitForSquarings(node: DaemonProcess, count: number): Promise<num
 	for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(1.1 * pauseMs, POLL_MS.max)) {
 		// The compute process ends soon after its verdict, and must be measured before that.
 		if (await until("the proof is refused", isRefused, pauseMs).catch(() => false)) return "refused";
+
 		const otherEnd = node.log.find(({ msg }) => msg === "proof failed" || msg === "proof verified");
 		if (otherEnd !== undefined) throw new Error(JSON.stringify(otherEnd));
+
 		const metrics = await (await fetch(`${node.url}/metrics`)).text();
 		const squarings = Number(/^gimps_node_squarings_total\S* (\d+)/m.exec(metrics)![1]);
 		if (squarings >= count) return squarings;

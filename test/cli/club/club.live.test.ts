@@ -93,6 +93,7 @@ test("a member keeps a folder that is named after a random id, and does not chan
 test("a join that cannot start stores no invitation", async () => {
 	const port = await freePorts();
 	await bed.node(["--port", String(port)]);
+
 	const dataDir = bed.folder();
 	const refused = await runGimpsNode(["join", await invite(`--peers=${port}`), "--port", String(port)], { dataDir });
 	expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining(String(port)) });
@@ -104,19 +105,23 @@ test("invite says which club an invitation is for, and a club keeps its way of m
 	const dataDir = bed.folder();
 	const node = await bed.node(["join", await invite(`--peers=${port}`), "--port", String(port), "--data-dir", dataDir]);
 	await node.end("SIGTERM");
+
 	const next = async (folder: string, ...options: readonly string[]) => {
 		const file = join(bed.folder(), "next.txt");
 		const { stderr } = await runGimpsNode(["invite", file, "--from=9700", ...options], { dataDir: folder });
 		return { ...parseInvitation(readFileSync(file, "utf8")), stderr };
 	};
+
 	const keyFile = join(dataDir, "invitation.key");
 	const sameClub = { key: readFileSync(keyFile, "utf8"), peers: [`127.0.0.1:${port}`], usesDht: false };
 	for (const folder of [dataDir, bed.folder()]) {
 		const continued = await next(folder, "--network-key", keyFile);
 		expect(continued).toMatchObject({ ...sameClub, stderr: expect.stringContaining("It continues the club") });
 	}
+
 	const moved = await next(dataDir, "--network-key", keyFile, "--peers=lab2:5001");
 	expect(moved).toMatchObject({ peers: ["lab2:5001"], stderr: expect.stringContaining("This has changed") });
+
 	const other = await next(dataDir);
 	expect(other.key).not.toBe(sameClub.key);
 	expect(other.stderr).toMatch(/a DIFFERENT club.*--network-key [^]*the public DHT/);

@@ -55,6 +55,7 @@ test.concurrent("leave does not warn of results that it can still offer to a pee
 	]);
 	await node.logged("range settled");
 	await bed.peer(node, 7);
+
 	const { stderr } = await runGimpsNode(["leave"], { dataDir });
 	expect(stderr).toMatch(/^so far, no peer is known to have 1 result/m);
 });

@@ -31,6 +31,7 @@ test.for(vectors.cases.filter(({ exponent }) => isFullSweep || exponent === EXPO
 test.for([`test ${EXPONENT}`, "work"])("%s warns of too little memory at its start", async (command) => {
 	const cwd = bed.folder();
 	writeFileSync(join(cwd, "worktodo.txt"), `PRP=1,2,${EXPONENT},-1,70,1\n`);
+
 	const env = { SLURM_CPUS_ON_NODE: "1", SLURM_MEM_PER_NODE: "512" };
 	const run = bed.run([...command.split(" "), "--nice", "0"], { cwd, env });
 	await until("it warns", () => run.stderr.includes("typical core"));
@@ -60,8 +61,10 @@ test("a club takes such a range, and a factor that one member imports reaches an
 	const range = ["--from=332192909", "--to=332192909"];
 	const invited = await runGimpsNode(["invite", file, ...range, `--peers=${port}`], { dataDir });
 	expect(invited.stderr).toMatch(/9 months.* of memory.* of disk/);
+
 	writeFileSync(list, "332192909,1046407663351\n");
 	await runGimpsNode(["known", list], { dataDir: memberDir });
+
 	const founder = await bed.node(["join", file, "--port", String(port), "--data-dir", dataDir]);
 	await bed.node(["join", file, "--data-dir", memberDir]);
 	await founder.logged("range settled");

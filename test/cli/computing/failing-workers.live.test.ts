@@ -88,6 +88,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		const child = spawn(process.execPath, ["-e", script]);
 		const hangs = new HangDetector(child.pid!, { idleSeconds: 3, busySeconds: isHung ? 2 : 1_000 }, () => {});
 		hangs.start();
+
 		try {
 			await (isHung ? until("it counts as hung", () => hangs.isHung) : sleep(6_000));
 			expect(hangs.isHung).toBe(isHung);

@@ -23,7 +23,9 @@ function gimpsNode(...args: readonly string[]): Promise<Outcome> {
 }
 
 describe("proofs on the command line", () => {
-	beforeAll(() => void (dataDir = temporaryFolder()));
+	beforeAll(() => {
+		dataDir = temporaryFolder();
+	});
 
 	it("a PRP test writes its proof; verify accepts it, and refuses it if a bit is wrong", async () => {
 		const file = join(dataDir, "some", "M4409.proof");
@@ -32,6 +34,7 @@ describe("proofs on the command line", () => {
 		expect(test.stderr).toContain(
 			"a proof of power 4: 9.13 KiB on disk during the test, checked in 1/16 of the test's time",
 		);
+
 		const content = await readFile(file);
 		const md5 = createHash("md5").update(content).digest("hex");
 		const result: { readonly res64: string } = JSON.parse(test.out);
@@ -40,6 +43,7 @@ describe("proofs on the command line", () => {
 			worktype: "PRP-3",
 			proof: { version: 2, power: 4, hashsize: 64, md5 },
 		});
+
 		const good = await gimpsNode("verify", file);
 		expect(good.code).toBe(0);
 		expect(good.stderr).toContain("the proof of power 4 for M4409 is valid: composite");
@@ -50,8 +54,10 @@ describe("proofs on the command line", () => {
 			res64: result.res64,
 			proof: { md5 },
 		});
+
 		content[content.length - 100] = (content.at(-100) ?? 0) ^ 4;
 		await writeFile(file, content);
+
 		const bad = await gimpsNode("verify", file);
 		expect(bad.code).toBe(1);
 		expect(bad.stderr).toContain("is invalid");
@@ -66,11 +72,13 @@ describe("proofs on the command line", () => {
 			const byDefault = await gimpsNode("test", "9689", "--type", "prp");
 			expect(JSON.parse(byDefault.out)).toMatchObject({ status: "P", proof: { power: 3 } });
 			expect((await gimpsNode("verify", join(dataDir, "proof", "M9689-3.proof"))).stderr).toContain("a probable prime");
+
 			const small = await gimpsNode("test", "9689", "--type", "prp", "--proof-disk", "0.00001");
 			expect(small.stderr).toContain(
 				"a proof of power 2 instead of 3, because only 10.5 KiB of disk space can be used",
 			);
 			expect(JSON.parse(small.out)).toMatchObject({ proof: { power: 2 } });
+
 			const none = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "0");
 			expect(none.stderr).toContain("M4409: no proof");
 			expect(JSON.parse(none.out)).not.toHaveProperty("proof");
@@ -101,6 +109,7 @@ describe("proofs on the command line", () => {
 			expect(existsSync(join(folder, "M4409-2.proof"))).toBe(true);
 		}
 		expect((await gimpsNode("test", "4409", "--proof", dataDir)).code).toBe(0);
+
 		const unused = join(dataDir, "unused");
 		expect((await gimpsNode("test", "4409", "--proof", `${unused}/`)).code).toBe(0);
 		expect(existsSync(unused)).toBe(false);
@@ -119,8 +128,10 @@ describe("proofs on the command line", () => {
 				"residue-type": 5,
 				proof: { power: 5 },
 			});
+
 			const path = join(dataDir, "strange.proof");
 			await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
+
 			const bad = await gimpsNode("verify", path);
 			expect(bad.code).toBe(1);
 			expect(bad.out).toBe("");
@@ -131,6 +142,7 @@ describe("proofs on the command line", () => {
 	it("certify prints the hash of the last residue", async () => {
 		const start = join(dataDir, "start");
 		await writeFile(start, littleEndian(12_345n, 160));
+
 		const { code, out } = await gimpsNode(
 			"certify",
 			"1279",
@@ -149,6 +161,7 @@ describe("proofs on the command line", () => {
 			"sha3-hash": sha3,
 			aid: "AB".repeat(16),
 		});
+
 		const none = await gimpsNode("certify", "1279", "--squarings", "500", "--start", join(dataDir, "none"));
 		expect(none.code).toBe(1);
 		expect(none.out).toBe("");

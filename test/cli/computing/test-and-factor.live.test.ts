@@ -27,6 +27,7 @@ describe("the commands test and factor", () => {
 	it("prints both residues of a composite number after a PRP test", async () => {
 		const { code, out } = await gimpsNode(["test", "4409", "--type", "prp", "--json"]);
 		expect(code).toBe(0);
+
 		const result: { readonly res64: string; readonly res2048: string } = JSON.parse(out);
 		expect(result).toMatchObject({
 			status: "C",
@@ -78,6 +79,7 @@ describe("the commands test and factor", () => {
 		expect(first.out).toBe("");
 		expect(first.stderr).toContain("the same command to resume");
 		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
+
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(["test", exponent], /iteration \d/);
 		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
@@ -92,6 +94,7 @@ describe("the commands test and factor", () => {
 			worktype: "TF",
 			factors: ["120000719"],
 		});
+
 		const skipped = await gimpsNode(["factor", "7"]);
 		expect(skipped.stderr).toBe("M7: skipped factoring because a test is faster; use --bits to search anyway\n");
 		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).stderr).toContain(
@@ -99,6 +102,7 @@ describe("the commands test and factor", () => {
 		);
 		// All factors are larger than 2p.
 		expect((await gimpsNode(["factor", "1000003", "--bits", "10"])).stderr).toBe("M1000003 has no factor below 2^20\n");
+
 		const none = await gimpsNode(["--json", "factor", "13", "--bits", "20"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 13, rangecomplete: true });
 		expect(none.stderr).toBe("");
@@ -113,8 +117,10 @@ describe("the commands test and factor", () => {
 			worktype: "TF",
 			factors: ["2692944470767"],
 		});
+
 		const none = await gimpsNode(["factor", "1000000007", "--bits", "50"]);
 		expect(none.stderr).toContain("M1000000007 has no factor below 2^50\n");
+
 		for (const args of [
 			["factor", "1000000007", "--b1", "1000"],
 			["test", "400000009"],
@@ -137,11 +143,14 @@ describe("the commands test and factor", () => {
 			factors: ["193707721"],
 		});
 		expect(found.stderr).toContain("found the factor 193707721");
+
 		const none = await gimpsNode(["factor", "86243", "--b1", "200", "--json"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 86243, worktype: "P-1", b1: 200 });
 		expect(none.stderr).toBe("");
+
 		const both = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "2677"]);
 		expect(JSON.parse(both.out)).toMatchObject({ status: "F", b1: 30, b2: 2677, factors: ["193707721"] });
+
 		const wrong = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "20"]);
 		expect(wrong.code).toBe(2);
 		expect(wrong.stderr).toContain("B2 must be above B1");
@@ -153,6 +162,7 @@ describe("the commands test and factor", () => {
 		expect(first.code).toBe(130);
 		expect(first.out).toBe("");
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-60000.save");
+
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
 		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
@@ -164,6 +174,7 @@ describe("the commands test and factor", () => {
 		expect(first.code).toBe(130);
 		expect(first.out).toBe("");
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-100-3000000.save");
+
 		const reached = Number(/.*iteration (\d+)/s.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
 		expect(second.stderr).toContain("stage 2");

@@ -10,6 +10,7 @@ it("torture prints what it has tested, and that there was no error", async () =>
 	});
 	expect(code).toBe(0);
 	expect(stderr).toContain("no errors in");
+
 	interface Report {
 		readonly errors: number;
 		readonly kernels: readonly {
@@ -18,10 +19,12 @@ it("torture prints what it has tested, and that there was no error", async () =>
 			readonly roundOff: number;
 		}[];
 	}
+
 	const { errors, kernels }: Report = JSON.parse(out);
 	expect(errors).toBe(0);
 	// Each of the two workers completes at least one transform length, however short the time is.
 	expect(kernels.flatMap(({ lengths }) => lengths).length).toBeGreaterThanOrEqual(2);
+
 	for (const { squarings, roundOff } of kernels) {
 		expect(squarings).toBeGreaterThan(0);
 		expect(roundOff).toBeGreaterThan(0);

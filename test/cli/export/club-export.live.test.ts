@@ -58,11 +58,14 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 	const range = ["--from", "9700", "--to", "9750", "--prove-above", "0", "--name=Dan"];
 	const dan = await startNode([...range, "--workers", "1"]);
 	await dan.logged("range settled");
+
 	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
 	await anna.logged("range settled");
+
 	const stored = join(annaDir, `node-${anna.port}`, "proofs");
 	await expect.poll(() => proofsIn(stored).length).toBe((await dan.state()).search.settled.tested);
 	for (const name of proofsIn(stored)) rmSync(join(stored, name));
+
 	const { hunt } = await anna.state();
 	expect(hunt!.unreported).toBeGreaterThan(0);
 	expect(await exportTo(out, annaDir, "--all")).not.toMatch(/skipped|left out/);
@@ -200,8 +203,10 @@ test("only what is verified is exported, each result once, and never under a wro
 		const { res64 } = result as { res64: string };
 		const proof = readFileSync(file);
 		if (isFlipped) proof[proof.length - 100]! ^= 1;
+
 		const name = hash("sha256", proof, "base64url");
 		writeFileSync(join(node, "proofs", `${name}.proof`), proof);
+
 		const records: JournalRecord[] = [
 			[exponent, "R", res64, shift],
 			[exponent, "P", power, proof.length, name],

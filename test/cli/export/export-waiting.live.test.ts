@@ -10,21 +10,29 @@ import { TestBed } from "../../helpers/test-bed.ts";
 test("an export asks the node rarely, and tells fetching from verifying", async () => {
 	const bed = new TestBed();
 	onTestFinished(() => bed.close());
+
 	const nodeFolder = bed.folder();
 	const lock = await lockFolder(nodeFolder);
 	onTestFinished(() => lock.release());
+
 	const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
 	onTestFinished(() => write.mockRestore());
+
 	const output = (): string => write.mock.calls.map(([text]) => String(text)).join("");
 	const path = (extension: string): string => join(nodeFolder, `hash.${extension}`);
 	let questions = 0;
+
 	// The node takes each step only after the export has reported the one before.
 	const answer = async () => {
 		questions++;
-		if (output().includes("to verify")) renameSync(path("waiting"), path("verified"));
-		else if (output().includes("to fetch")) for (const each of ["waiting", "proof"]) writeFileSync(path(each), "");
+		if (output().includes("to verify")) {
+			renameSync(path("waiting"), path("verified"));
+		} else if (output().includes("to fetch")) {
+			for (const each of ["waiting", "proof"]) writeFileSync(path(each), "");
+		}
 		return { lines: [] };
 	};
+
 	onTestFinished(serveChannel(nodeFolder, answer, expect.unreachable));
 	const { signal } = new AbortController();
 	const source = new ProofSource({ nodeFolder, dataDir: nodeFolder, proved: new Map(), signal });

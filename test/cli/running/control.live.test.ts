@@ -44,25 +44,31 @@ it.concurrent(
 		await expect.poll(() => command(dir, "pause"), LIMIT).toMatch(/^0 the node has paused/);
 		expect(await command(dir, "drop 11")).toMatch(/^1 .*has not started M11/);
 		expect(await command(dir, `drop M${EXPONENT}`)).toMatch(/^0 the node has dropped/);
+
 		await first.stop();
 		const second = await start(dir, HUNT);
 		expect(await command(dir, "status")).toMatch(/ Ada is paused(?!.*My exponents)/s);
 		expect(await command(dir, `status --exponent ${EXPONENT}`)).toContain("you have dropped it");
 		expect(await command(dir, "drop 11 --undo")).toMatch(/^1 .*was not dropped/);
 		expect(await command(dir, `drop ${EXPONENT} --undo`)).toMatch(/^0 the node may test/);
+
 		await command(dir, "resume");
 		await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
+
 		await command(dir, "pause");
 		expect(await command(dir, "leave")).toMatch(
 			/^0 the node accepts no new tests, and exits after M6972593.*paused now/s,
 		);
+
 		await second.stop();
 		const third = await start(dir, HUNT);
 		expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and will leave.*M6972593 +waiting at/s);
 		expect(await command(dir, "leave --undo")).toBe("0 the node is no longer leaving\n");
 		expect(third.status().hunt?.is_leaving).toBe(false);
+
 		await command(dir, `drop ${EXPONENT}`);
 		expect(await command(dir, "leave")).toContain("has none to finish, and exits\nit has no results to pass on\n");
+
 		await third.stopped;
 		expect(await command(dir, "pause")).toMatch(/^1 .*no node is running/);
 	},
@@ -75,6 +81,7 @@ it.concurrent(
 		const dir = bed.folder();
 		const first = await start(dir, HUNT);
 		await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
+
 		await command(dir, "pause");
 		await command(dir, "leave");
 		await expect
@@ -82,12 +89,15 @@ it.concurrent(
 			.toMatchObject({ above: null, leases: [], reservation_count: 1 });
 		expect(first.status().search.testing).toMatchObject([{ exponent: EXPONENT }]);
 		expect(first.status().hunt?.exit_waits_for).toMatch(/^its test of M6972593 to finish, but it is paused/);
+
 		await first.stop();
 		expect(await command(dir, "resume --node 1")).toMatch(/^0 node-1: not running; the next time it starts, it cont/);
 		expect(await command(dir, "resume")).toMatch(/^1 .*no node is running/);
 		expect(await command(dir, "leave --undo")).toMatch(/^0 node-1: not running; .* accepts new tests/);
+
 		const second = await start(dir, { ...HUNT, http: 0 });
 		expect(second.status().hunt).toMatchObject({ paused: null, is_leaving: false, exit_waits_for: null });
+
 		await fetch(new URL("/sleep", second.addresses.http!), { method: "POST" });
 		expect(await command(dir, `drop ${EXPONENT}`)).toMatch(/^0 the node has dropped.*is asleep/s);
 		expect(await command(dir, "leave")).toMatch(/^0 .*has none to finish.*has woken up/s);
@@ -103,6 +113,7 @@ it.concurrent(
 		const range = { from: 216_091, to: 216_091, throttle: 25 };
 		const first = await start(dir, range);
 		await expect.poll(() => command(dir, "status"), LIMIT).toMatch(/M216091 +LL [1-9]/);
+
 		await command(dir, "pause");
 		await first.stop();
 		expect(await command(dir, "status")).toContain("run gimps-node resume --node 1, and rerun the command");
@@ -161,8 +172,10 @@ it.concurrent(
 		const dir = bed.folder();
 		const first = await start(dir, HUNT);
 		await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
+
 		await command(dir, "pause");
 		expect(first.status().hunt?.warnings).toEqual([]);
+
 		const list = join(dir, "results.json.txt");
 		const madeUp = { status: "C", exponent: EXPONENT, worktype: "PRP-3", res64: "0123456789ABCDEF", "residue-type": 1 };
 		writeFileSync(list, `${JSON.stringify(madeUp)}\n`);
@@ -172,6 +185,7 @@ it.concurrent(
 			.toEqual([expect.stringContaining(`drop ${EXPONENT}`)]);
 		await first.stop();
 		rmSync(join(dir, "node-1", "tests"), { recursive: true, force: true });
+
 		const second = await start(dir, { ...HUNT, to: EXPONENT + 10_000 });
 		await command(dir, "resume");
 		await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
@@ -189,19 +203,23 @@ it.concurrent(
 		const other = await start(bed.folder(), { from: 21_690, to: 21_710, name: "ADA", peers: [ada.port] });
 		const unnamed = await start(bed.folder(), { id: 8_293_947_881_612_219, workers: 0, peers: [ada.port] });
 		const names = [`ADA (${other.status().key.slice(0, 8)})`, `key ${unnamed.status().key.slice(0, 8)}`];
+
 		await expect
 			.poll(async () => (await ada.state()).members!.map(({ tests }) => tests).toSorted((a, b) => a - b), LIMIT)
 			.toEqual([0, 0, 1]);
+
 		const status = await command(dir, "status");
 		for (const label of [`${other.status().id} ${names[0]}`, names[1]]) {
 			// It has a row among the connections, and one among the members.
 			expect(status.split(`\n  ${label}  `), status).toHaveLength(3);
 		}
+
 		expect(status).not.toContain("8293947881612219");
 		expect(await command(dir, "status --exponent 21701")).toContain(
 			`is prime, according to a trusted result\n  ${other.status().id} ${names[0]} has published`,
 		);
 		expect(await command(dir, "results")).toContain(`"member":"${names[0]}"`);
+
 		await Promise.all([other.stop(), unnamed.stop()]);
 		for (const name of names) await ada.logged("link closed", { peer_name: name });
 	},
@@ -213,14 +231,17 @@ it.concurrent("tells a suspended node from a killed one", LIMIT, async ({ bed, e
 	const node = await bed.node(["--data-dir", data]);
 	const folder = join(data, `node-${node.port}`);
 	expect(await command(data, "status")).toMatch(/^0 .*This node/s);
+
 	node.child.kill("SIGSTOP");
 	await expect.poll(() => processStat(node.pid)?.isStopped, LIMIT).toBe(true);
 	expect(await command(data, "pause")).toMatch(/^1 .*is suspended/);
+
 	// What a command leaves behind if it is interrupted.
 	writeFileSync(join(folder, "control", "0.request"), JSON.stringify({ command: "pause", expiresAt: Date.now() - 1 }));
 	node.child.kill("SIGCONT");
 	expect(await command(data, "resume")).toBe("0 the node was not paused\n");
 	await node.end("SIGKILL");
+
 	// After a reboot, another process has its id.
 	writeFileSync(join(folder, "lock.pid"), `${process.pid}\n`);
 	expect(await command(data, "status")).toMatch(/^1 .*no node is running/);

@@ -24,12 +24,15 @@ test("a folder is not one of work because of its name", async () => {
 test("paused or stopped work shows how far its save is", async () => {
 	const home = bed.folder();
 	writeFileSync(join(home, "worktodo.txt"), "PRP=1,2,756839,-1\n");
+
 	const work = start(home, "work --nice 0 --proof-power 9");
 	await until("a residue is stored", () => residuesIn(home) > 0);
 	await run(home, "pause");
+
 	const share = (await savedShares(join(home, "gimps-data"))).get(756_839)!;
 	const line = `saved    M756839 PRP ${(100 * share).toFixed(2)} %`;
 	expect(await run(home, "status --dir .")).toContain(line);
+
 	await work.end("SIGTERM");
 	expect(await run(home, "status --dir .")).toContain(line);
 });

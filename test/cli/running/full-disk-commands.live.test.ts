@@ -41,12 +41,14 @@ it("status, pause, drop and leave work on a full disk", skipFor(skipReason), asy
 	const hunt = `--data-dir gimps-data --workers 1 --from ${EXPONENT} --to ${EXPONENT} --throttle 5 --prove-above 0`;
 	const node = await bed.node(hunt.split(" "), onDisk);
 	await until("it squares", async () => (await node.state()).search.squarings_done > 0);
+
 	small.fill();
 	expect(await command("status", onDisk)).toMatch(new RegExp(`^0 .*${EXPONENT}`, "s"));
 	expect(await command("pause", onDisk)).toMatch(/^0 the node (has paused, but could not save|will pause once)/);
 	expect(await command(`drop ${EXPONENT}`, onDisk)).toMatch(/^0 the node has dropped.*cannot write to its database/s);
 	expect(await command("status", onDisk)).toContain("Results cannot be stored: ");
 	expect(await command("leave", onDisk)).toMatch(/^0 the node accepts no new tests.*exit on its own/s);
+
 	small.empty();
 	expect(await node.ended).toMatchObject({ code: 0 });
 });
@@ -57,6 +59,7 @@ it("status shows work that cannot write its status file", skipFor(skipReason), a
 	await until("it waits for assignments", () => work.stderr.includes("worktodo.txt"));
 	small.fill();
 	expect(await command("pause", onDisk)).toMatch(/^0 the (GIMPS )?work /);
+
 	const shown = await until("status names the cause", async () => {
 		const text = await command("status --dir .", onDisk);
 		if (/cannot write the status: .*full/.test(text)) return text;

@@ -21,12 +21,14 @@ async function openCluster({ onTestFinished }: TestContext) {
 		await bed.close();
 		await disk.close();
 	});
+
 	const [compute, login] = [await disk.host("n1", "+2h"), await disk.host("login")];
 	const job = (index: number, exponent: number, options = ""): DaemonProcess => {
 		const line = `--port ${5_000 + index} --data-dir ${dir} --from ${exponent} --to ${exponent} --generate-every 0`;
 		const env = { ...compute.env, ...FAST_TIMERS, SLURM_ARRAY_JOB_ID: "17", SLURM_ARRAY_TASK_ID: String(index) };
 		return bed.run(`${line} ${options}`.trim().split(" "), { ...compute, env });
 	};
+
 	const command = async (line: string, env: ProcessOptions["env"] = {}): Promise<string> => {
 		const run = bed.run([...line.split(" "), "--data-dir", dir], { ...login, env });
 		return `${(await run.ended).code} ${run.stdout}${run.stderr}`;

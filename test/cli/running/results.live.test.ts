@@ -57,6 +57,7 @@ describe("gimps-node results", () => {
 			]),
 		];
 		await database.write({ batches });
+
 		const all = linesOf(await results("--data-dir", folder));
 		expect(all).toMatchObject([
 			{
@@ -92,6 +93,7 @@ describe("gimps-node results", () => {
 			"member",
 		]);
 		expect(all[1]!["timestamp"]).toMatch(/^2027-\d\d-\d\d \d\d:\d\d:\d\d$/);
+
 		const inRange = linesOf(await results("--data-dir", join(folder, "node-5001"), "--from", "10000", "--to", "10010"));
 		expect(inRange.map(({ exponent }) => exponent)).toEqual([10_007, 10_009]);
 	});
@@ -107,6 +109,7 @@ describe("gimps-node results", () => {
 		const forkedBatches = [batches[3]!.batch, { ...batches[3]!.batch, time: 1 }] as const;
 		const standing = { known: [one.key, forked.key], wrong: [rejected.key] };
 		await database.write({ batches, standing, forks: [{ key: forked.key, batches: forkedBatches }] });
+
 		const command = await results("--data-dir", folder);
 		expect(command.stdout.split("\n").slice(0, -1)).toEqual([
 			expect.stringMatching(/"exponent":9689/),
@@ -114,6 +117,7 @@ describe("gimps-node results", () => {
 		]);
 		expect(command.stdout).not.toContain('"key"');
 		expect(command.stderr.trim().split("\n")).toHaveLength(1);
+
 		for (const reason of ["untrusted", "rejected", "forked"]) {
 			expect(command.stderr).toContain(`2 from ${reason} keys (1)`);
 		}
@@ -135,6 +139,7 @@ describe("gimps-node results", () => {
 		]);
 		const hearsay = other.batch([[10_037, "V", "00000000000000AB"]]);
 		await database.write({ batches: [claims, hearsay, { ...own, batch: { ...own.batch, key: publicKey } }] });
+
 		const lines = linesOf(await results("--data-dir", folder));
 		expect(lines.map((line) => line["verified-here"])).toEqual([true, false, false, true, false, false, true, true]);
 	});
@@ -169,6 +174,7 @@ describe("gimps-node results", () => {
 			batches: [{ batch: own, hash: "h".repeat(43) }, new JournalMaker().batch([[10_009, "F", "1234567"]])],
 		});
 		expect(linesOf(await results("--data-dir", folder, "--mine")).map(({ exponent }) => exponent)).toEqual([10_007]);
+
 		const all = linesOf(await results("--data-dir", folder, "--all"));
 		expect(all.map(({ exponent }) => exponent)).toEqual([10_007, 10_037, 10_039, 10_061, 10_009]);
 	});
@@ -180,12 +186,14 @@ describe("gimps-node results", () => {
 		const proofHash = hash("sha256", proof, "base64url");
 		mkdirSync(join(node, "proofs"));
 		writeFileSync(join(node, "proofs", `${proofHash}.proof`), proof);
+
 		const publish = (records: Batch["records"]): Promise<void> => {
 			const { publicKey: key } = openIdentity({ folder: node, onReport: unexpected });
 			return database.write({
 				batches: [{ batch: { key, seq: 1, prev: "", time: 1_800_000_000, records, sig: "-".repeat(86) }, hash: key }],
 			});
 		};
+
 		await publish([
 			[9_973, "L", "00000000000000EE", 0],
 			[10_007, "R", "00000000000000AB", 3],
@@ -199,8 +207,10 @@ describe("gimps-node results", () => {
 			[10_061, "V", "00000000000000CD"],
 		]);
 		await database.write({ batches: [one.batch([[10_067, "F", "1234567"]])] });
+
 		const first = await results("--data-dir", folder, "--export", out, "--user", "me");
 		expect(first.stderr).toMatch(/^M10037: .* no proof\nadded 3 results and 1 proof/);
+
 		const written = readFileSync(join(out, "results.json.txt"), "utf8");
 		expect(JSON.parse(`[${written.trim().split("\n").join()}]`)).toMatchObject([
 			{ exponent: 10_007, user: "me", proof: { version: 2, power: 1, hashsize: 64, md5: hash("md5", proof) } },
@@ -208,12 +218,14 @@ describe("gimps-node results", () => {
 			{ exponent: 10_037 },
 		]);
 		expect(readFileSync(join(out, "proof", "10007-1.proof"))).toEqual(proof);
+
 		// AutoPrimeNet sends the results, and then uploads and deletes their proofs.
 		writeFileSync(join(out, "results_sent.txt"), written);
 		rmSync(join(out, "proof", "10007-1.proof"));
 		expect((await results("--data-dir", folder, "--export", out)).stderr).toContain("added 0 results and 0 proofs");
 		expect(readFileSync(join(out, "results.json.txt"), "utf8")).toEqual(written);
 		expect(readdirSync(join(out, "proof"))).toEqual([]);
+
 		const refused = await results("--data-dir", folder, "--export", join(out, "results.json.txt"));
 		expect((await refused.ended).code).toBe(1);
 		expect(refused.stderr).toMatch(/^gimps-node: --export: [^\n]*\n$/);
@@ -245,15 +257,18 @@ describe("gimps-node results", () => {
 		});
 		expect((await absent.ended).code).toBe(1);
 		expect(existsSync(join(folder, "node-7"))).toBe(false);
+
 		rmSync(join(folder, "node-5001", "identity.pem"));
 		const keyless = await results("--data-dir", folder, "--mine");
 		expect(keyless.stderr).toMatch(/^gimps-node: cannot use the key: [^\n]*\n$/);
 		expect(existsSync(join(folder, "node-5001", "identity.pem"))).toBe(false);
+
 		await database.close();
 		writeFileSync(
 			join(folder, "node-5001", "ledger.sqlite"),
 			"not a database, but a text that is long enough to be read as one".repeat(20),
 		);
+
 		const damaged = await results("--data-dir", folder);
 		expect(damaged.stderr).toMatch(/^gimps-node: [^\n]*damaged[^\n]*\n$/);
 		expect((await damaged.ended).code).toBe(1);

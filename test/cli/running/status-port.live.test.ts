@@ -18,6 +18,7 @@ it("status PORT shows the node that listens for peers there, and sends it no HTT
 		bed.node(["--data-dir", dataDir, "--id", "7"]),
 	]);
 	await Promise.all(nodes.map((node) => node.logged("node started")));
+
 	const portsShown = async (port: number): Promise<number[]> => {
 		const { out } = await runGimpsNode(["status", String(port), "--json"], { dataDir });
 		return out.split("\n").flatMap((line) => (line === "" ? [] : JSON.parse(line).port));
@@ -31,6 +32,7 @@ it("--node takes a port or an id in every command, and a wrong one is answered w
 	const dataDir = bed.folder();
 	const nodes = await Promise.all([bed.node(["--data-dir", dataDir, "--id", "7"]), bed.node(["--data-dir", dataDir])]);
 	await Promise.all(nodes.map((node) => node.logged("node started")));
+
 	const [chosen, other] = nodes;
 	const run = (command: string, node: number) =>
 		runGimpsNode([...command.split(" "), "--node", String(node)], { dataDir });
@@ -39,8 +41,10 @@ it("--node takes a port or an id in every command, and a wrong one is answered w
 		expect(await run("results", node)).toMatchObject({ code: 0, stderr: expect.stringContaining("node-7:") });
 		expect(await run("pause", node)).toMatchObject({ code: 0 });
 	}
+
 	expect(JSON.parse((await run("status --json", 7)).out).hunt.paused).toBe("until gimps-node resume");
 	expect(JSON.parse((await run("status --json", other.port)).out).hunt.paused).toBeNull();
+
 	const advice = expect.stringContaining(`has node-7 (running here), node-${other.port} (running here)`);
 	for (const command of ["status", "results", "resume", "leave", "drop 9689"]) {
 		expect(await run(command, 8)).toMatchObject({ code: 1, stderr: advice });
@@ -69,6 +73,7 @@ it("status opens with the largest prime and its finder, whom both nodes call ali
 		new RegExp(`^Largest prime +2\\^3 - 1 \\(1 digit\\), found by ${label}\nThis node +${node}.*\nPeers +${peers}\n`);
 	await expect.poll(() => status(finder.port)).toMatch(opening(`${label} will search again`, `${peer.port} Ada`));
 	await expect.poll(() => status(peer.port)).toMatch(opening(`${peer.port} Ada is not searching`, label));
+
 	const [own] = JSON.parse(await status(finder.port, "--json")).club.members;
 	expect(own).toMatchObject({ label, machines: [{ activity: "working" }] });
 });

@@ -28,14 +28,17 @@ const test = {
 async function status(states: readonly unknown[], columns?: number): Promise<string[]> {
 	const responses = new Map<string | undefined, unknown>([["/nodes", states.map((_, id) => ({ id, url: "" }))]]);
 	for (const [id, state] of states.entries()) responses.set(`/${id}/state`, state);
+
 	const server = createServer(({ url }, response) => {
 		response.writeHead(responses.has(url) ? 200 : 404).end(JSON.stringify(responses.get(url)));
 	}).listen(0, "127.0.0.1");
 	await once(server, "listening");
+
 	const { out } = await runGimpsNode(["status", String((server.address() as AddressInfo).port)], {
 		dataDir: tmpdir(),
 		columns,
 	});
+
 	server.close();
 	return out.split("\n");
 }
@@ -50,6 +53,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 		listed: { factors: 33_012, tests: 4, bounds: 20_000 },
 		keys: { known: 2, stranger: 1, wrong: 0, forked: 1 },
 	};
+
 	const untrusted = {
 		key: "abcdefgh",
 		pages: 1,
@@ -69,6 +73,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 		biggest_prime_digits: 13_395,
 		search: { ...search, standing: [untrusted], gaps, testing, verified_here: 7, on_others_word: 443 },
 	});
+
 	const two = new FakeNode(5_002, { awake: false, search: { ...search, frontier: null, records: 0 } });
 	const lines = await status([one.state(), two.state()]);
 	expect(lines.join("\n")).toMatchInlineSnapshot(`
@@ -86,6 +91,7 @@ it("the table shows what each node tests, and the progress of the whole search",
 		Imported       33,012 exponents with a factor, 4 tested by others, 20,000 factored by others
 		"
 	`);
+
 	const narrow = await status([one.state(), two.state()], 80);
 	expect(narrow[2]).toMatch(/^Node +Largest +Activity$/);
 	expect(narrow.slice(0, 5).filter((line) => line.length > 80)).toEqual([]);
@@ -176,6 +182,7 @@ it("a node that does not answer is named below the others", async () => {
 	];
 	const cluster = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes });
 	const { code, out } = await runGimpsNode(["status", new URL(cluster.url).host], { dataDir: tmpdir() });
+
 	await Promise.all([cluster.close(), http.close()]);
 	expect(code).toBe(0);
 	expect(out).toMatch(/^This node +5001 [^]*^node 5002 is not responding$/m);

@@ -29,9 +29,11 @@ test("leave and status name a running assignment, but not one that has stopped",
 	const port = await freePorts(2);
 	const cluster = bed.run(`cluster --respond respond.js --nodes 2 --base-port ${port} --http 0`.split(" "), { cwd });
 	await cluster.logged("listening");
+
 	const running = `a cluster is running with PID ${cluster.pid}`;
 	expect(await reply(bed, cwd, "leave")).toContain(`gimps-node: ${running}`);
 	await expect.poll(() => reply(bed, cwd, "status")).toMatch(new RegExp(`Largest prime.*${running}`, "s"));
+
 	await cluster.end("SIGTERM");
 	expect(await reply(bed, cwd, "leave")).toContain("no node is running");
 });
@@ -41,6 +43,7 @@ test("pause says how to control the nodes of a cluster", async ({ bed }) => {
 	const port = await freePorts(2);
 	const cluster = bed.run(`cluster --nodes 2 --base-port ${port} --http 0 --data-dir gimps-data`.split(" "), { cwd });
 	await cluster.logged("listening");
+
 	const text = await reply(bed, cwd, "pause", "--data-dir", "gimps-data");
 	expect(text).toContain(`gimps-node: a cluster is running with PID ${cluster.pid}: control its nodes at`);
 });

@@ -43,6 +43,7 @@ test("text that XML cannot hold, or that Windows would replace, stays text", () 
 	const program: Program = { ...PROGRAM, command: ["node", ...odd] };
 	const ofAgent = readWithPython(launchdService("node"), "plistlib.loads(data)['ProgramArguments']", program);
 	expect((ofAgent as string[]).map(decodeArgument)).toEqual(program.command);
+
 	const ofTask = readWithPython(scheduledTask("node"), "xml.fromstring(data).find('.//{*}Arguments').text", program);
 	expect(ofTask).not.toMatch(/%\w+%|\$\(/);
 	expect((ofTask as string).split(" ").map((word) => decodeArgument(word.slice(1, -1)))).toEqual(odd);

@@ -31,6 +31,7 @@ beforeEach(({ skip, onTestFinished }) => {
 async function resetMachine(): Promise<void> {
 	await outputOf("member", "systemctl --user stop 'gimps*'");
 	await outputOf("root", "systemctl stop 'gimps*'; loginctl disable-linger member; journalctl --rotate");
+
 	const leftovers = [
 		"{root,home/member}/{*,.*}",
 		"{var/lib,etc/systemd/system,etc/systemd/system/*.wants}/gimps*",
@@ -39,6 +40,7 @@ async function resetMachine(): Promise<void> {
 	for (const path of globSync(leftovers, { cwd: machine.root })) {
 		rmSync(join(machine.root, path), { recursive: true, force: true });
 	}
+
 	await outputOf("member", "systemctl --user daemon-reload; systemctl --user reset-failed");
 	await outputOf("root", "systemctl unmask --no-reload polkit; systemctl daemon-reload; systemctl reset-failed");
 }
@@ -145,6 +147,7 @@ test("a service as version 1.1.0 has left it waits for its disk, and continues w
 	const report = JSON.stringify({ pid: 1, state: "ended", folder: "/root/gimps-data" });
 	const restore = `echo '${report}' >/var/lib/gimps-node/node-service.json`;
 	await outputOf("root", `systemctl stop gimps-node; ${restore}; mv gimps-data disk; systemctl start gimps-node`);
+
 	await eventually("journalctl --unit gimps-node").toContain("its key and data are missing from /root/gimps-data");
 	await outputOf("root", "mv --no-target-directory disk gimps-data; systemctl restart gimps-node");
 	await eventually("gimps-node status").not.toContain("The service");
@@ -158,10 +161,12 @@ test("a system service starts when the disk of its folder is mounted, though tha
 	await outputOf("root", `mkdir /my-disk /var/disk; echo '${mount}' >/etc/systemd/system/${unit}`);
 	await outputOf("root", `touch /run/plugged-in; systemctl daemon-reload; systemctl start ${unit}`);
 	await outputOf("root", "cd /my-disk; gimps-node --workers 0 --service");
+
 	await machine.reboot();
 	await eventually("systemctl is-active multi-user.target || true").toBe("active\n");
 	expect(await outputOf("root", "systemctl show --value --property=ActiveState gimps-node")).toBe("inactive\n");
 	expect(await outputOf("root", "gimps-node status", 1)).toContain("mount that folder's disk");
+
 	await outputOf("root", "mount --bind /var/disk /my-disk");
 	await eventually("cd /my-disk; gimps-node status || true").not.toMatch(/The service|no node/);
 	await outputOf("root", "gimps-node remove-service");

@@ -4,8 +4,12 @@ import { BriefLog } from "../../../src/cli/terminal/brief-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 import { SELF } from "../../../src/protocol/links/diagnosis.ts";
 
-beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
+beforeEach(() => {
+	vi.useFakeTimers();
+});
+afterEach(() => {
+	vi.useRealTimers();
+});
 
 const PAUSE = {};
 const gossip = { msg: "gossip", exponent: 7, originator: 5002, forwarder: 5002, ttl: 2, sent_to: [5003] };
@@ -27,9 +31,11 @@ function linesOf(records: readonly object[]): string[] {
 		if (record === PAUSE) vi.runAllTimers();
 		else log.add(JSON.stringify({ level: "info", time: "2026-11-25T12:00:00Z", node: 5001, ...record }));
 	}
+
 	log.close("by SIGHUP");
 	const lines = output.split("\n").slice(1, -1);
 	expect(lines.filter((line) => line.length > 100)).toEqual([]);
+
 	return lines.map((line) => line.slice("12:00:00 [5001] ".length));
 }
 

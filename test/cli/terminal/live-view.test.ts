@@ -4,7 +4,9 @@ import { afterEach, expect, it, vi } from "vitest";
 import { type LiveViewOptions, openLiveView } from "../../../src/cli/terminal/live-view.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 
-afterEach(() => void vi.restoreAllMocks());
+afterEach(() => {
+	vi.restoreAllMocks();
+});
 
 it("shows a node that was started again as starting, and one that hangs as not answering", () => {
 	let shown = "";
@@ -12,6 +14,7 @@ it("shows a node that was started again as starting, and one that hangs as not a
 		shown += stripVTControlCharacters(String(text));
 		return true;
 	});
+
 	const node = { id: 5001, pid: 100, starts_at: null, ended_at: null };
 	const latest = {
 		reach: { reachable: true },
@@ -33,6 +36,7 @@ it("shows a node that was started again as starting, and one that hangs as not a
 		latest.reach.reachable = false;
 		view.onStopping();
 		expect(shown).toMatch(/Cole +not responding/);
+
 		node.pid = 101;
 		view.onStopping();
 		expect(shown).toMatch(/Cole +starting/);

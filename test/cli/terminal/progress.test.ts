@@ -71,6 +71,7 @@ describe("the progress line", () => {
 	it("consists of plain lines on a terminal without control sequences", () => {
 		vi.stubEnv("TERM", "dumb");
 		const written: string[] = [];
+
 		let now = 0;
 		const line = progressLine({ stream: { isTTY: true, write: (text) => written.push(text) }, now: () => now });
 		for (; now < 10_000; now += 500) line.show(PROGRESS);

@@ -18,6 +18,7 @@ const WORK = ["work", "--exit-when-done", "--nice", "0", "--proof-power", "5"];
 test.for(vectors.cases)("$line gives mprime's result and proof across a kill", async ({ line, result }) => {
 	const folder = folderWith(line);
 	const killed = bed.run(WORK, { cwd: folder });
+
 	await until("a residue is stored", () => globSync("gimps-data/tests/*/*.residue", { cwd: folder }).length > 0);
 	await killed.end("SIGKILL");
 	await run(folder, ...WORK);
@@ -38,6 +39,7 @@ test.for(["0", "2"])("small cofactors get the verdict of Fermat's test, with pro
 	];
 	const folder = folderWith(...cases.map(([p, ...factors]) => `PRPDC=1,2,${p},-1,1,2,"${factors.join()}"`));
 	await run(folder, ...WORK.slice(0, -1), power);
+
 	const expected = cases.map(([exponent, ...factors]) => {
 		const cofactor = factors.reduce((rest, factor) => rest / BigInt(factor), 2n ** BigInt(exponent!) - 1n);
 		return { exponent, "known-factors": factors.map(String), status: passesFermat(cofactor) ? "P" : "C" };
@@ -55,6 +57,7 @@ test("a probably prime cofactor is not taken for a Mersenne prime", async () => 
 		primes: ["61"],
 		primeCofactors: ["M881/26431"],
 	});
+
 	const verified: GimpsResult = JSON.parse(await run(folder, "verify", "proof/881-5.proof"));
 	for (const result of [resultsIn(folder)[0]!, verified]) {
 		expect(resultSentence(result)).toContain("the cofactor M881/26431 is a probable prime");

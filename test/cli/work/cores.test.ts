@@ -18,6 +18,7 @@ it.each([
 	const dir = mkdtempSync(join(tmpdir(), "gimps-node-"));
 	onTestFinished(() => rmSync(dir, { recursive: true }));
 	writeFileSync(join(dir, "worktodo.txt"), list);
+
 	// This preference stands for exponents near 10 million, which need no benchmark.
 	const config = { dir, cores: 2, workers: 1, threads: 1, primenet, workpref: "161", given: new Set(given) };
 	const log: string[] = [];

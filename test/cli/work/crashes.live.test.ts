@@ -45,6 +45,7 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 	const seed = SEED;
 	const random = seeded(seed);
 	const message = `seed ${seed}, ${kills} kills, ${fills} full disks`;
+
 	const folder = temporaryFolder();
 	const disk = fills === 0 ? undefined : await SmallDisk.open(folder, DISK_KIB);
 	const outside = temporaryFolder();
@@ -55,6 +56,7 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 		"M44497.cert": littleEndian(CERT_START_VALUE, 5_563),
 	};
 	const [program, ...args] = [...(disk?.program ?? []), process.execPath] as [string, ...string[]];
+
 	try {
 		for (const [name, content] of Object.entries(files)) {
 			await writeFile(join(outside, name), content);
@@ -79,6 +81,7 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 			);
 			let stderr = "";
 			child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+
 			const ended = new Promise<number | null>((resolve) => child.on("close", resolve));
 			if (fillsLeft > 0 && killsLeft % 4 === 0) {
 				fillsLeft--;
@@ -88,17 +91,20 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 				if (random() < 0.5) child.kill("SIGKILL");
 				disk?.empty();
 			}
+
 			if (killsLeft > 0) {
 				killsLeft--;
 				// The kill may come during start-up or during the work.
 				await Promise.race([sleep(150 + random() * 900), ended]);
 				child.kill("SIGKILL");
 			}
+
 			code = await ended;
 			if (killsLeft === 0 && code !== 0 && code !== null) expect(stderr, message).toContain("ENOSPC");
 		}
-		if (disk === undefined) await checkResults(folder, message);
-		else {
+		if (disk === undefined) {
+			await checkResults(folder, message);
+		} else {
 			disk.copyTo(copy);
 			await checkResults(copy, message);
 		}
@@ -109,6 +115,7 @@ async function workWithFaults({ kills, fills }: Faults): Promise<void> {
 
 async function checkResults(folder: string, message: string): Promise<void> {
 	expect(await readFile(join(folder, "worktodo.txt"), "utf8"), message).toBe("; kept\n");
+
 	const lines = (await readFile(join(folder, "results.json.txt"), "utf8")).trimEnd().split("\n");
 	const found = lines.map((line) => JSON.parse(line) as Record<string, unknown>);
 	const resultsOf = (...types: string[]): string[] =>
@@ -116,6 +123,7 @@ async function checkResults(folder: string, message: string): Promise<void> {
 			.filter(({ worktype }) => types.includes(String(worktype)))
 			.map(({ worktype, exponent }) => `${String(worktype)} ${String(exponent)}`)
 			.toSorted();
+
 	const tests = LINES.filter((line) => /^(Test|Double|PRP)/.test(line));
 	expect(resultsOf("LL", "PRP-3"), message).toEqual(
 		tests
@@ -123,10 +131,12 @@ async function checkResults(folder: string, message: string): Promise<void> {
 			.toSorted(),
 	);
 	expect(resultsOf("P-1"), message).toEqual(["P-1 2203", "P-1 67", "P-1 86243"]);
+
 	const hash = certificateHash(littleEndian(powerResidue(44_497, 700, CERT_START_VALUE), 5_563));
 	expect(found.filter(({ worktype }) => worktype === "Cert")).toEqual([
 		expect.objectContaining({ exponent: 44497, "sha3-hash": hash }),
 	]);
+
 	const trialRanges = found
 		.filter(({ worktype }) => worktype === "TF")
 		.map(({ exponent, bitlo }) => `${String(exponent)} from ${String(bitlo)}`);
@@ -134,12 +144,14 @@ async function checkResults(folder: string, message: string): Promise<void> {
 	expect(trialRanges, message).toEqual(
 		expect.arrayContaining(["60000359 from 26", "60000359 from 44", "4423 from 20", "2203 from 10"]),
 	);
+
 	for (const { proof, exponent } of found) {
 		if (proof === undefined) continue;
 		const { power, md5 } = proof as { readonly power: number; readonly md5: string };
 		const file = await readFile(join(folder, "proof", `${String(exponent)}-${power}.proof`));
 		expect(createHash("md5").update(file).digest("hex"), message).toBe(md5);
 	}
+
 	// A test that began on a full disk has no proof, so the folder for proofs may be missing.
 	const names = (await readdir(folder)).filter((name) => name !== "proof");
 	expect(names.toSorted(), message).toEqual(["gimps-data", "results.json.txt", "worktodo.txt"]);

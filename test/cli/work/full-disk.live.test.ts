@@ -30,6 +30,7 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 2_048);
 	const [nsenter, ...args] = disk.program;
+
 	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --nice 0 --proof-power 3`;
 	const child = spawn(nsenter, [
 		...args,
@@ -46,6 +47,7 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 	let [out, stderr] = ["", ""];
 	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
 	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+
 	try {
 		// At this power there are so few residues that all of them fit into memory.
 		await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
@@ -53,8 +55,10 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 		child.stdin.write("\n");
 		await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
 		expect(out).toBe("");
+
 		const status = execFileSync(nsenter, [...args, process.execPath, CLI, "status", "--dir", folder]);
 		expect(String(status)).toMatch(/^folder .*: waiting for disk space\n/);
+
 		disk.empty();
 		expect(await ended, stderr).toEqual([0, null]);
 		expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
@@ -69,6 +73,7 @@ it("a test frees its own residues if another program fills the disk for good", a
 	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 1_024);
 	const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
+
 	// The test runs in the script's own process, so that the disk can be filled exactly in its
 	// middle.
 	const script = `

@@ -30,7 +30,13 @@ describe("pauses", () => {
 			pauseCount++;
 			return saved;
 		};
-		const dependencies = { ownLoad: () => ownLoad, onPause, log: (line: string) => void logged.push(line) };
+		const dependencies = {
+			ownLoad: () => ownLoad,
+			onPause,
+			log: (line: string) => {
+				logged.push(line);
+			},
+		};
 		const machine = {
 			load: () => load,
 			clock: () => ({ weekday: 0, time: `${String(hour).padStart(2, "0")}:30 CEST` }),
@@ -59,15 +65,18 @@ describe("pauses", () => {
 		[load, ownLoad] = [4.2, 4];
 		pauses.check();
 		expect(pauses.reason).toBeUndefined();
+
 		load = 6;
 		pauses.check();
 		pauses.check();
 		expect(logged).toEqual(["pausing: other programs cause a load above 1.5"]);
 		expect(pauseCount).toBe(1);
+
 		// During a pause, all of the load comes from other programs.
 		load = 4.2;
 		pauses.check();
 		expect(logged).toHaveLength(1);
+
 		load = 1.4;
 		pauses.check();
 		expect(logged.slice(1)).toEqual(["continuing"]);
@@ -78,8 +87,10 @@ describe("pauses", () => {
 		const [withoutOption, pauses] = [create(), create({ "pause-on-battery": true })];
 		withoutOption.check();
 		expect(withoutOption.reason).toBeUndefined();
+
 		pauses.check();
 		expect(pauses.reason).toContain("battery");
+
 		isOnBattery = false;
 		pauses.check();
 		expect(pauses.reason).toBeUndefined();
@@ -91,6 +102,7 @@ describe("pauses", () => {
 		expect(machine.firstRunning(["no-such-game", `${basename(process.execPath, ".exe").toUpperCase()}.exe`])).toBe(
 			"NODE.exe",
 		);
+
 		program = "game";
 		create().check();
 		expect(logged).toEqual(["pausing: game is running"]);
@@ -105,6 +117,7 @@ describe("pauses", () => {
 			pauses.toggle();
 			await Promise.resolve();
 			expect(logged).toEqual([expect.stringMatching(/^pausing: /)]);
+
 			if (isContinued) pauses.toggle();
 			save();
 			await saved;
@@ -117,9 +130,11 @@ describe("pauses", () => {
 		const pauses = create({ hours: parseHours("0-24") });
 		pauses.toggle();
 		expect(pauses.reason).toContain("SIGUSR1");
+
 		const restarted = create();
 		restarted.check();
 		expect(restarted.reason).toContain("SIGUSR1");
+
 		pauses.toggle();
 		expect(pauses.reason).toBeUndefined();
 	});
@@ -172,13 +187,19 @@ describe("the load on Windows", () => {
 		const processors = () =>
 			idle.map((ms, i) => ({ model: "", speed: 0, times: { user: busy[i]!, nice: 0, sys: 0, idle: ms, irq: 0 } }));
 		const { load } = machineProbes({ platform: "win32", processors });
+
 		const elapse = (ms: number, working: number) =>
-			idle.forEach((_, i) => void ((i < working ? busy : idle)[i]! += ms));
+			idle.forEach((_, i) => {
+				(i < working ? busy : idle)[i]! += ms;
+			});
+
 		elapse(10_000, 3);
 		expect(load()).toBeCloseTo(3);
+
 		// This interval is too short to measure.
 		elapse(100, 0);
 		expect(load()).toBeCloseTo(3);
+
 		elapse(9_900, 1);
 		expect(load()).toBeCloseTo(0.99);
 	});

@@ -105,19 +105,24 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
 		}
 		child = started;
-		return new Promise((resolve) => void started.on("close", resolve));
+		return new Promise((resolve) => {
+			started.on("close", resolve);
+		});
 	}
 
 	it("gives AutoPrimeNet our name, does the work that it fetches, and stops it without leaving a lock file", async () => {
 		writeFileSync(join(folder, "autoprimenet.py"), FAKE_CLIENT);
 		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nComputerGUID = mine\n[Internals]\nSrvrP00 = 1\n");
+
 		const ended = start("--workers", "2", "--computer", "lab7");
 		await until("the line is done", () => output.includes('"exponent":61'));
 		expect(output).toMatch(/AutoPrimeNet: Got assignment .*--cert-work.*--username me -H lab7 --num-cache 1.* True\n/);
+
 		const settings = readFileSync(join(folder, "prime.ini"), "utf8");
 		for (const setting of ["ComputerGUID = mine", "SrvrP00 = 1", `program = gimps-node ${VERSION}`]) {
 			expect(settings).toContain(setting);
 		}
+
 		await until("it has a lock", () => existsSync(join(folder, "other.lck")));
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);
@@ -132,6 +137,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			const lock = join(folder, "other.lck");
 			const ended = start();
 			await until("it has a lock", () => readFileSync(lock).length > 0);
+
 			const pids = [child!.pid!, ...descendants(child!.pid!)];
 			signalAll(pids, signal);
 			await ended;
@@ -150,11 +156,14 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		writeFileSync(join(folder, "autoprimenet.py"), `import os, threading, time\n${crash}\n`);
 		const timestamp = new Date(Date.now() - 3 * 86_400_000).toISOString().slice(0, 19).replace("T", " ");
 		writeFileSync(join(folder, "results.json.txt"), `${JSON.stringify({ status: "C", exponent: 71, timestamp })}\n`);
+
 		const ended = start();
 		await until("it pauses", () => output.includes("restarting AutoPrimeNet in"));
+
 		const { out } = await runGimpsNode(["status", "--dir", folder], { dataDir: folder });
 		expect(out).toMatch(reason);
 		expect(out).toContain("the oldest has waited 3 d");
+
 		child?.kill("SIGINT");
 		expect(await ended).toBe(130);
 	});
@@ -187,6 +196,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	it("names what is missing", async () => {
 		expect(await start("--autoprimenet", join(folder, "none.py"))).toBe(1);
 		expect(output).toContain("cannot find");
+
 		// A Python with neither the package nor virtual environments, as on a small Debian.
 		const library = join(folder, "library");
 		mkdirSync(library);
@@ -275,11 +285,13 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		await search();
 		writeFileSync(join(folder, "autoprimenet.py"), FAKE_UPLOADER);
 		writeFileSync(join(folder, "prime.ini"), "[PrimeNet]\nusername = ada\n");
+
 		const exportWith = (args: string) => runInFolder(`results --export .${args}`);
 		const received = async (args: string) => {
 			const { code, stderr } = await exportWith(` --primenet --user ada --from ${args}`);
 			return [code, ...(stderr.match(/(?<=^server: gets )\d+/gm) ?? [])];
 		};
+
 		await exportWith(" --user ada");
 		expect(await received("9690")).toEqual([0, "9697"]);
 		expect(await received("9690")).toEqual([0]);
@@ -321,8 +333,10 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 						},
 						real,
 					);
+
 					writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
 					expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
+
 					const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
 					expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
 					expect(proofs.size).toBe(2);
@@ -343,6 +357,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 					real,
 				);
 				const ended = start();
+
 				await until("a test has begun", () => /^M216103: /m.test(output));
 				await promisify(execFile)(process.execPath, [CLI, "leave"], { cwd: folder });
 				expect(await ended, output).toBe(0);
@@ -356,13 +371,16 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 					{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
 					real,
 				);
+
 				const run = async (args: string): Promise<void> => {
 					await promisify(execFile)(process.execPath, [CLI, ...args.split(" ")], { cwd: folder });
 				};
+
 				await run(
 					`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`,
 				);
 				for (let i = 0; i < 2; i++) await run("results --from 20000 --export . --primenet --user me");
+
 				const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
 				const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
 				expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(
@@ -383,6 +401,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 					{ work: [], certificates: [], startValue: () => Buffer.alloc(0), fault },
 					real,
 				);
+
 				await search();
 				expect(await runInFolder("results --from 9680 --export . --primenet --user ada")).toEqual({
 					code: 1,
@@ -390,6 +409,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 						/uploaded 1 result .*\nM9697 was rejected: .*Invalid residue: as it was asked for\n/,
 					),
 				});
+
 				const earlier = calls.length;
 				expect(await runInFolder("results --from 9680 --export . --primenet --user ben")).toMatchObject({ code: 0 });
 				expect(calls.slice(earlier).filter(({ t }) => t !== "po")).toMatchObject([
@@ -413,6 +433,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 						{ work, certificates: [], startValue: () => Buffer.alloc(0) },
 						real,
 					);
+
 					expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
 					expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
 					expect(calls.filter(({ t }) => t === "ar")).toMatchObject([
@@ -451,6 +472,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 				);
 				const ecm = `ECM2=${id("C")},1,2,1277,-1,50000,5000000,3\n`;
 				writeFileSync(join(folder, "worktodo.txt"), ecm);
+
 				const sent = (kind: string) => calls.filter(({ t }) => t === kind).map(({ k }) => k);
 				expect(await start("--exit-when-done"), output).toBe(0);
 				expect([sent("au"), sent("ar")]).toEqual([[id("A")], [id("B")]]);

@@ -132,8 +132,11 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		for (const stream of [started.stdout, started.stderr]) {
 			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
 		}
+
 		child = started;
-		ended = new Promise((resolve) => void started.on("close", resolve));
+		ended = new Promise((resolve) => {
+			started.on("close", resolve);
+		});
 	}
 
 	async function stop(signal: NodeJS.Signals = "SIGINT"): Promise<void> {
@@ -153,6 +156,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		put("worktodo.txt", list);
 		put("p0001279", TWO_PART_SAVE);
 		start("--workpref", "104", "--workers", "2");
+
 		await until("the usable line is done", () => read("results.json.txt").includes('"exponent":4441'));
 		expect(idsOf("au")).toEqual([idOf(4_421)]);
 		expect(output).toContain("earn no credit");
@@ -173,6 +177,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 				const lines = Array.from({ length: 20 }, (__, n) => ecmLine(n) + ecmLine(n + 20).replace("ECM2", "Pplus1"));
 				const inherited = `${lines.join("")}ECM2=1,2,1619,-1,50000,5000000,3\n`;
 				put("worktodo.txt", `${inherited}PRP=1,2,4447,-1,99,0\n`);
+
 				start("--exit-when-done", "--proof-power", "0");
 				expect(await ended, output).toBe(0);
 				expect(read("results.json.txt")).toContain('"exponent":4441');
@@ -188,9 +193,11 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 				put("gimps-data/paused", "");
 				put("worktodo.txt", `PRP=${idOf(1)},1,2,132059,-1,99,0\nPminus1=${idOf(2)},1,2,220573,-1,93000,93000\n`);
 				put("p132059.stat", "Iter# = 1 [ 0.000757% complete] [ 1.0000 msec/iter]\n");
+
 				const shown = (await status()).match(/[\d.]+(?= %)/g)!.map(Number);
 				start();
 				await until("both are reported", () => idsOf("ap").length > 1);
+
 				const reported = [1, 2].map((n) => Number(server!.calls.find(({ t, k }) => t === "ap" && k === idOf(n))!["p"]));
 				expect(reported).toEqual(shown.map((percent) => expect.closeTo(percent, 1)));
 			});
@@ -213,6 +220,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		start();
 		await until("it pauses", () => output.includes("fetching is paused"));
 		expect(await status()).toMatch(/^held +4 .* stops at 4$[^]*^warning +fetching is paused/m);
+
 		await stop();
 		start("--exit-when-done");
 		expect(await ended).toBe(1);
@@ -223,6 +231,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		await serve({});
 		put("worktodo.txt", `${[1, 2, 3, 7].map(certLine).join("")}PRP=${idOf(4)},FFT2=1K,1,2,4421,-1,99,0,3,4\n`);
 		put("results.json.txt", noFactor(4) + noFactor(5) + composite(5) + noFactor(6));
+
 		const requests = [4, 5, 6].map((n) => `ask(t="ar", r=5, d=1, k="${idOf(n)}")\n`).join("");
 		put("autoprimenet.py", `${read("autoprimenet.py").split("read = ")[0]}${requests}ask(t="ga")\n`);
 		start("--exit-when-done");
@@ -255,6 +264,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		await serve({ work: [prp(p), prp(859_433)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
 		start();
 		await until("the replacement runs", () => existsSync(join(folder, "p859433.stat")));
+
 		const shown = await status();
 		expect(shown).toMatch(/^leftover M756839 uses [\d.]+ .iB .* delete .*gimps-data.tests.M756839-prp/m);
 		expect(read("worktodo.txt")).toContain(
@@ -262,6 +272,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		);
 		expect(readdirSync(join(folder, "gimps-data", "tests"))).toContain(`M${p}-prp.save`);
 		expect(idsOf("au")).toEqual([]);
+
 		put("worktodo.add", `${/write (\S+) to worktodo.add/.exec(shown)![1]}\n`);
 		await until("it continues", () => /"resumedAt":[1-9]/.test(read("gimps-data/status.json")));
 		await stop();

@@ -76,6 +76,7 @@ describe("the status of a work folder", async () => {
 	it("shows what is done, left, found and not yet sent", async () => {
 		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(false);
 		put("worktodo.txt", "# mine\nTest=89\nTest=107\n");
+
 		const results = ['{"status":"P","exponent":61}', '{"status":"F","exponent":67}', '{"status":"C","exponent":71}'];
 		put("results.json.txt", `${results.join("\n")}\n`);
 		put("results_sent.txt", `${results[0]}\n`);
@@ -116,6 +117,7 @@ describe("the status of a work folder", async () => {
 		const dropped = (p: number) => `; dropped by the server (work no longer needed): Test=${"A".repeat(32)},${p}`;
 		const lines = ["ECM2=1,2,1277,-1,50000,0,3", "Test=89", dropped(107), dropped(127), "Test=N/A,127"];
 		put("worktodo.txt", lines.join("\n"));
+
 		const setAside = ["Test=89", "Test=61"].map((line) => ({ line, reason: "too little memory" }));
 		put("gimps-data/status.json", JSON.stringify({ ...JSON.parse(status(2 ** 30)), setAside }));
 		expect((await workReport(folder, false)).match(/^set aside .*/gm)).toEqual([
@@ -142,6 +144,7 @@ describe("the status of a work folder", async () => {
 			() => ({ started: 1, running, waiting: [] }),
 			() => 100,
 		);
+
 		const test = {
 			exponent: 89,
 			kind: "PRP",
@@ -151,6 +154,7 @@ describe("the status of a work folder", async () => {
 			resumedAt: 11,
 		} as const;
 		progress.show(1, { ...test, roundOff: 0.1, transformLength: 64, errors: 0 });
+
 		const files = ["own.json", "asked.json"].map((name) => join(folder, name));
 		const writeStatus = startStatusFile({
 			files,
@@ -167,6 +171,7 @@ describe("the status of a work folder", async () => {
 			warnings: () => ({}),
 			log: expect.unreachable,
 		});
+
 		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));
 		const shown = { worker: 1, ...test, percent: 25, secondsToGo: 33, errors: 0, isConfirmation: false };
 		const expected = {
@@ -178,6 +183,7 @@ describe("the status of a work folder", async () => {
 			workers: [shown, { worker: 2 }],
 		};
 		expect(written()).toMatchObject([expected, expected]);
+
 		// Steps without squarings have the same fields: those of the test so far, or of its start.
 		const start = { iteration: 0, iterations: 89, msPerIteration: 0, resumedAt: 0, roundOff: 0, transformLength: 0 };
 		for (const [kind, squarings] of [
@@ -192,6 +198,7 @@ describe("the status of a work folder", async () => {
 			});
 			progress.clear(1);
 		}
+
 		writeStatus(false);
 		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
 	});

@@ -28,6 +28,7 @@ describe("the progress of the workers", () => {
 		let now = 0;
 		const stream = { isTTY: true, write: (text: string) => written.push(text) };
 		const progress = workProgress({ workers: 2, stream, now: () => now });
+
 		now = 6_000;
 		progress.show(2, LL);
 		progress.show(1, TF);
@@ -63,6 +64,7 @@ describe("the progress of the workers", () => {
 		let now = 0;
 		const progress = workProgress({ workers, stream, now: () => now });
 		now = 6_000;
+
 		const running = new Map([[1, { assignment: parseAssignment("Test=86243"), number: 2 }]]);
 		progress.track(
 			() => ({ started: 2, running, waiting: waiting.map(parseAssignment) }),
@@ -82,11 +84,14 @@ describe("the progress of the workers", () => {
 			() => ({ started: 1, running, waiting: [parseAssignment("Test=13")] }),
 			() => 1,
 		);
+
 		now = 6_000;
 		progress.show(1, { ...LL, msPerIteration: 4 });
+
 		// The machine is faster for a moment. The remaining time follows slowly.
 		now = 40_000;
 		progress.show(1, LL);
+
 		const [toGo, allDone] = [/([\d a-z]+) to go/, /all done in ([\d a-z]+)/].map(
 			(time) => time.exec(written.at(-1) ?? "")?.[1],
 		);
@@ -119,8 +124,10 @@ describe("the progress of the workers", () => {
 		);
 		progress.show(1, LL);
 		expect(progress.latest(1)).toEqual(LL);
+
 		running.clear();
 		expect(progress.latest(1)).toBeUndefined();
+
 		running.set(1, { assignment: parseAssignment("Test=110503"), number: 2 });
 		expect(progress.latest(1)).toBeUndefined();
 	});

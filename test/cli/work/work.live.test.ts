@@ -45,6 +45,7 @@ describe("the command work", () => {
 		let [out, stderr] = ["", ""];
 		child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
 		child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+
 		const ended = new Promise<number | null>((resolve) => child.on("close", resolve));
 		const work = { child, out: () => out, stderr: () => stderr, ended };
 		running.push(work);
@@ -68,21 +69,26 @@ describe("the command work", () => {
 			const command = start(args, "leave");
 			return `${await command.ended}: ${command.stderr()}`;
 		};
+
 		await put("Test=86249,99,1\nTest=127\n");
 		const first = start(["--throttle=1"]);
 		await until("the test has made progress", () => /86249.*\d %/.test(first.stderr()));
 		expect(await leave()).toMatch(/^0: .*exits after M86249;/);
+
 		const status = start([], "status");
 		await status.ended;
 		expect(status.out()).toContain("leaving: no new assignments");
 		expect(await leave("--undo")).toBe("0: the work is no longer leaving\n");
+
 		await leave();
 		first.child.kill("SIGTERM");
 		await first.ended;
 		expect(await leave()).toMatch(/^1: .*work is not running either/);
+
 		const stopped = start([], "status");
 		await stopped.ended;
 		expect(stopped.out()).toContain("not running, and still leaving");
+
 		const second = start(["--workers=2"]);
 		expect(await second.ended).toBe(0);
 		expect(second.stderr()).toContain("1 assignment is still in worktodo.txt");
@@ -117,6 +123,7 @@ describe("the command work", () => {
 		await put("PRP=1,2,2976221,-1\n");
 		const work = start([]);
 		await until("the test starts", () => work.stderr().includes("2976221"));
+
 		await put("");
 		await until("it warns", () => work.stderr().includes("still running: to cancel it, restart"));
 		work.child.kill("SIGTERM");
@@ -130,6 +137,7 @@ describe("the command work", () => {
 		expect(await work.ended).toBe(0);
 		expect(work.stderr()).toContain("using 2 workers with 1 thread each");
 		expect(await text()).toBe("");
+
 		const refused = start(["--cores", "all", "--threads", "2"]);
 		expect(await refused.ended).toBe(2);
 		expect(refused.stderr()).toContain("--cores sets --threads automatically");
@@ -149,14 +157,18 @@ describe("the command work", () => {
 			"Pminus1=1,2,67,-1,2677,100000",
 			`CERT=${AID.replace("0", "E")},1,2,1279,-1,500`,
 		];
+
 		await writeFile(join(folder, "M1279.cert"), littleEndian(12_345n, 160));
 		await put(`${[...left.slice(0, 2), ...done, ...left.slice(2)].join("\n")}\n`);
+
 		const work = start(["--exit-when-done", "--user", "me", "--computer", "häl", "--proof-power", "2"]);
 		// Test=15 is invalid, so not all lines could be done.
 		expect(await work.ended).toBe(1);
 		expect(await text()).toBe(`${left.join("\n")}\n`);
+
 		const found = await results();
 		expect(work.out()).toBe(await text("results.json.txt"));
+
 		const program = { name: "gimps-node", version: VERSION };
 		const sha3 = certificateHash(littleEndian(powerResidue(1_279, 500, 12_345n), 160));
 		const origin = {
@@ -165,6 +177,7 @@ describe("the command work", () => {
 			program,
 			timestamp: expect.stringMatching(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/),
 		};
+
 		const trialFields = {
 			...origin,
 			os: expect.any(Object),
@@ -248,10 +261,12 @@ describe("the command work", () => {
 		expect(await work.ended).toBe(0);
 		expect(work.stderr()).toContain("GIMPS does not use proofs below power 5");
 		expect(work.stderr().match(/at most 20 characters/g)).toHaveLength(2);
+
 		const [result] = await results();
 		expect(result).toMatchObject({ exponent: 4409, user: "ä".repeat(20), proof: { power: 2 } });
 		// Names that differ only at their end are still different after shortening.
 		expect(result!["computer"]).toMatch(/^rack-rack-rack--[0-9a-f]{4}$/);
+
 		const other = start(["--exit-when-done", "--computer", long.replace("01", "02")]);
 		await other.ended;
 		expect(other.stderr()).not.toContain(String(result!["computer"]));
@@ -270,6 +285,7 @@ describe("the command work", () => {
 		await put("Test=61\n", "worktodo.add");
 		await until("the line is done", () => work.out().includes('"exponent":61'));
 		await until("it is out of work again", () => work.stderr().match(/out of work/g)?.length === 2);
+
 		await appendFile(join(folder, "worktodo.txt"), "Test=89");
 		await until("the next is done", () => work.out().includes('"exponent":89'));
 		work.child.kill("SIGINT");
@@ -284,6 +300,7 @@ describe("the command work", () => {
 			await put("PRP=1,2,756839,-1\n");
 			const first = start([]);
 			await until("it makes progress", () => /iteration \d/.test(first.stderr()));
+
 			const [second, test] = [start([]), start(["61"], "test")];
 			for (const [refused, option] of [
 				[second, "--dir"],
@@ -295,12 +312,15 @@ describe("the command work", () => {
 					`gimps-node: ${inUse}: stop that process first, or choose another folder with ${option}\n`,
 				);
 			}
+
 			// A command that only reads needs no lock.
 			const verify = start([PROOF], "verify");
 			expect(await verify.ended, verify.stderr()).toBe(0);
+
 			first.child.kill("SIGTERM");
 			expect(await first.ended).toBe(130);
 			expect(first.stderr()).toContain("run the same command to resume");
+
 			const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
 			const again = start([]);
 			await until("it continues", () => /iteration \d/.test(again.stderr()));
@@ -312,11 +332,13 @@ describe("the command work", () => {
 	it("waits for another program's lock, and continues when it is gone", async () => {
 		await put("Test=61\n");
 		await put("", "worktodo.txt.lck");
+
 		const work = start(["--exit-when-done"]);
 		await until("it reports the lock", () =>
 			work.stderr().includes(`waiting for another program to delete ${join(folder, "worktodo.txt.lck")}`),
 		);
 		expect(work.out()).toBe("");
+
 		await rm(join(folder, "worktodo.txt.lck"));
 		expect(await work.ended).toBe(0);
 		expect(existsSync(join(folder, "worktodo.txt.lck"))).toBe(false);
@@ -330,6 +352,7 @@ describe("the command work", () => {
 			const work = start([]);
 			await until("it makes progress", () => /iteration \d/.test(work.stderr()));
 			work.child.kill("SIGUSR1");
+
 			await until("it pauses", () => work.stderr().includes("paused and saved"));
 			await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M756839-prp.save")));
 			work.child.kill("SIGUSR1");
@@ -346,6 +369,7 @@ describe("the command work", () => {
 			expect(await command.ended).toBe(0);
 			expect(command.stderr()).toContain("not running");
 		}
+
 		const work = start(["--proof-power", "0"]);
 		await until("it makes progress", () => /iteration [1-9]/.test(work.stderr()));
 		await rm(join(folder, "gimps-data", "tests"), { recursive: true, force: true });
@@ -353,14 +377,17 @@ describe("the command work", () => {
 		await put("", "gimps-data/paused");
 		await until("it pauses", () => work.stderr().includes("paused"));
 		expect(work.stderr()).toContain("paused, but the work since the last save was lost");
+
 		const pause = start([], "pause");
 		expect(await pause.ended).toBe(0);
 		expect(pause.stderr()).toContain("has paused, but could not save");
+
 		const status = async (): Promise<string> => {
 			const command = start([], "status");
 			await command.ended;
 			return command.out();
 		};
+
 		await until("status shows the save", async () => /A save failed.*M756839: cannot save/.test(await status()));
 		await start([], "resume").ended;
 		await until("status shows the line", async () => /An assignment failed.*cannot read/.test(await status()));
@@ -379,6 +406,7 @@ describe("the command work", () => {
 		const written = (): Promise<string> => text("status.json").catch(() => "");
 		await until("it has written its status", async () => (await written()) !== "");
 		expect(JSON.parse(await written()).secondsToGo).not.toBe(0);
+
 		work.child.kill("SIGINT");
 		await work.ended;
 	});
@@ -398,16 +426,20 @@ describe("the command work", () => {
 				paused: null,
 				results: 0,
 			});
+
 			await start([], "pause").ended;
 			await until("it pauses", () => work.stderr().includes("pausing: until gimps-node resume"));
 			work.child.kill("SIGINT");
 			expect(await work.ended).toBe(130);
 			expect((await status()).running).toBe(false);
+
 			const again = start(args);
 			await until("it is still paused", () => again.stderr().includes("paused and saved"));
+
 			const resume = start([], "resume");
 			expect(await resume.ended).toBe(0);
 			expect(resume.stderr()).toContain("continues");
+
 			await until("it continues from its save", () =>
 				/continuing[^]*resumes from iteration [1-9]/.test(again.stderr()),
 			);

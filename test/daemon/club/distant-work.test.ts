@@ -26,6 +26,7 @@ test.each(["abcd", "badc", "bdac", "dabc", "dbac"])(
 		for (const key of order as Iterable<keyof typeof records>) {
 			summaries.add(summarize({ key, seq: 1, prev: "", sig: "", time: key.codePointAt(0)!, records: [records[key]] }));
 		}
+
 		const [first, check] = [
 			{ tests: 1, checks: 0 },
 			{ tests: 0, checks: 1 },
@@ -57,7 +58,9 @@ test.each([
 test("only an unknown prime is called new, and only once", () => {
 	const events = new EventBus(1);
 	const alerts: unknown[] = [];
-	events.subscribe((name, fields) => void (name === "new-prime" && alerts.push(fields)));
+	events.subscribe((name, fields) => {
+		if (name === "new-prime") alerts.push(fields);
+	});
 	alertOnPrimes(events, null);
 	for (const exponent of [9_689, 160_000_003, 160_000_003]) events.emit("prime-proved", { exponent });
 	expect(alerts).toMatchObject([{ exponent: 160_000_003 }]);

@@ -6,7 +6,9 @@ import type { MemberStatus } from "../../../src/search/member-status.ts";
 
 const DAY_MS = 86_400_000;
 
-afterEach(() => void vi.useRealTimers());
+afterEach(() => {
+	vi.useRealTimers();
+});
 
 function start(workers = 1) {
 	vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
@@ -24,6 +26,7 @@ function start(workers = 1) {
 	};
 	new OwnStatus({ search: "shared", name: "Ann", workers } as NodeConfig, node as OwnStatusDependencies).start("ann");
 	published.length = 0;
+
 	/** Returns the loads that the member publishes within this time. */
 	const loadsIn = (ms: number) => {
 		vi.advanceTimersByTime(500);

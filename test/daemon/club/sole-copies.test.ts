@@ -35,6 +35,7 @@ it("names each proof that depends on offline members, and only the members that 
 		{ exponent: 20_021, isExported: true, holders: ["bob"] },
 		{ exponent: 20_023, hash: "confirmed", holders: ["bob"] },
 	];
+
 	const core = { isHandedOver: (hash: string) => hash === "confirmed" };
 	const node = { folder: "node-1", core, proofs: { list: () => Promise.resolve(stored) } };
 	const copies = new SoleCopies(node as unknown as SoleCopiesDependencies, () => 0);

@@ -17,10 +17,12 @@ function startClub(options: Partial<SharedNetworkOptions> = {}) {
 	const [ada, bob] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 	network.start();
 	network.run(60_000);
+
 	const exponent = ada.core.shared!.tests.oldest!;
 	const nameOf = (key: string): string => (key === ada.key ? "Ada" : "Bob");
 	const explain = ({ core }: SimulatedDaemon, which = exponent, isListed = false): string =>
 		explainExponent(which, core.exponentStatus(network.clock.now, which)!, { isListed, nameOf }).join(";");
+
 	const runUntil = (condition: () => boolean): void => {
 		for (let steps = 0; !condition(); steps++) {
 			expect(steps).toBeLessThan(10_000);
@@ -34,6 +36,7 @@ it("a dropped test is released to the others, and its node takes another", () =>
 	const { network, ada, bob, exponent, explain } = startClub();
 	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node has started to test it`);
 	expect(explain(bob)).toMatch(/no accepted result; {2}reserved by Ada, who last reported 0.00 %; that expires on /);
+
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
 	expect(explain(bob)).not.toContain("reserved by");
@@ -47,6 +50,7 @@ it("a leaving node may exit once its begun test has reached its peer, and begins
 	ada.feed({ type: "leave", isLeaving: true });
 	network.run(120_000);
 	expect(ada.core.isDone).toBe(false);
+
 	for (let seconds = 0; seconds < 900 && !ada.core.isDone; seconds++) network.run(1_000);
 	expect(ada.core.isDone).toBe(true);
 	expect(ada.core.shared!.tests.size).toBe(0);
@@ -68,8 +72,10 @@ it("a paused node reserves nothing in place of a dropped test", () => {
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
 	expect(bob.core.sharedStatus(network.clock.now)!.reservations.map(({ key }) => key)).toEqual([bob.key]);
+
 	ada.feed({ type: "drop-test", exponent, isDropped: false });
 	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  as far as this node knows, nobody has started it`);
+
 	ada.feed({ type: "pause", isPaused: false });
 	network.run(60_000);
 	expect(ada.core.shared!.tests.size).toBe(1);
@@ -79,10 +85,13 @@ it("a dropped check is not begun again, and its result stays unverified", () => 
 	const { network, ada, explain, runUntil } = startClub({ startsTrusted: true, doubleCheck: 1 });
 	const { tests } = ada.core.shared!;
 	runUntil(() => tests.isCheck(tests.oldest!));
+
 	const dropped = tests.oldest!;
 	expect(explain(ada, dropped)).toMatch(/one test;  Bob has published.*has not verified that;.*started to check it$/);
+
 	ada.feed({ type: "drop-test", exponent: dropped, isDropped: true });
 	runUntil(() => tests.isCheck(tests.oldest!));
+
 	const finished = tests.oldest!;
 	network.run(1_200_000);
 	expect(explain(ada, dropped)).toMatch(/one test;.*has not verified that;  you have dropped it/);
@@ -101,6 +110,7 @@ it("names the holder of a lease only until it expires", () => {
 	ada.down(true);
 	network.run(1_000);
 	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  Ada has leased its block`);
+
 	network.run(600_000);
 	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  as far as this node knows, nobody has started it`);
 });
@@ -108,8 +118,10 @@ it("names the holder of a lease only until it expires", () => {
 it("waits for a proof only until it has checked it", () => {
 	const { network, ada, bob, explain, runUntil } = startClub({ isProving: () => true });
 	expect(explain(bob)).not.toContain("proof");
+
 	while (ada.proofFiles.size === 0) network.run(5);
 	const files = [...ada.proofFiles];
+
 	ada.proofFiles.clear();
 	runUntil(() => explain(bob).includes("a proof is available, but this node has not verified it"));
 	runUntil(() => explain(bob).includes("waiting for its proof, which no peer has delivered"));
@@ -129,11 +141,14 @@ it("speaks of a factor or a dispute only once there is one", () => {
 	const { ada, explain } = startClub();
 	const { knowledge } = ada.core.shared!.evidence;
 	expect(explain(ada, 1_000_151)).toBe("M1000151 is composite, and needs no test");
+
 	const exponent = 160_053_331;
 	expect(explain(ada, exponent)).not.toMatch(/factor|disputed/);
+
 	knowledge.setTrusted(1, true);
 	for (const key of [0, 1]) knowledge.add(key, { kind: "LL", exponent, res64: `${key + 1}`.repeat(16), shift: 1 });
 	expect(explain(ada, exponent)).toContain("is disputed");
+
 	knowledge.add(1, { kind: "factor", exponent, factor: "83547838783" });
 	expect(explain(ada, exponent)).toMatch(/^M\d+ has a factor.*Bob has published a factor/);
 });

@@ -20,7 +20,9 @@ const BOUNDS: Fact = { exponent: 20_047, bits: 60, b1: 1_000, b2: 0 };
 
 let dataDir: string;
 const opened: KnownLists[] = [];
-beforeEach(() => void (dataDir = temporaryFolder()));
+beforeEach(() => {
+	dataDir = temporaryFolder();
+});
 afterEach(() => {
 	for (const lists of opened.splice(0)) lists.stop();
 });
@@ -49,8 +51,9 @@ function openLists(
 	{ from = 20_000, hasRoom = (): boolean => true, onFailure = rethrow } = {},
 ): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
-	const feed = (input: Input): void =>
-		void (input.type === "factors-listed" && published.push(...input.factors.map(({ exponent }) => exponent)));
+	const feed = (input: Input): void => {
+		if (input.type === "factors-listed") published.push(...input.factors.map(({ exponent }) => exponent));
+	};
 	const lists = new KnownLists({
 		config: { "data-dir": dataDir, from, to: 20_050 },
 		key,
@@ -69,12 +72,14 @@ it("returns which exponents of the range to test last, how far others searched f
 	await importList([...FACTORED, TESTED, BOUNDS]);
 	const { lists } = openLists("A");
 	await lists.read();
+
 	const composites = Array.from({ length: 100 }, (_, i) => 20_000 + i).filter((exponent) =>
 		lists.isListedComposite(exponent),
 	);
 	expect(composites).toEqual([20_011, 20_021, 20_029]);
 	expect(lists.triedElsewhere(20_047)).toMatchObject({ bits: 60, b1: 1_000, b2: 0 });
 	expect(lists.triedElsewhere(20_011)).toBeUndefined();
+
 	const agrees = (kind: "LL" | "PRP", res64: string) => lists.agreesWith(20_011, { kind, res64, shift: 0 });
 	expect(agrees("LL", TESTED.res64!)).toBe(true);
 	expect(agrees("LL", "0123456789ABCDEF")).toBe(false);
@@ -96,8 +101,10 @@ it("gives each factor to the search once, except for exponents with a result, an
 	void first.lists.watch();
 	await expect.poll(() => first.published).toEqual([20_029]);
 	await expect.poll(() => new KnownStore(dataDir).lastImportPublishedBy("A")).toBe(1);
+
 	first.lists.stop();
 	await importList(FACTORED);
+
 	const second = openLists("A");
 	void second.lists.watch();
 	await expect.poll(() => second.published).toEqual([20_051]);
@@ -108,6 +115,7 @@ it("never gives a false factor to the search, even if the file is damaged", asyn
 	const database = new DatabaseSync(join(dataDir, "known.sqlite"));
 	database.exec("UPDATE known SET factor = '38295451' WHERE exponent = 20029");
 	database.close();
+
 	const { lists, published } = openLists("A");
 	void lists.watch();
 	await expect.poll(() => published).toEqual([20_021, 20_051]);
@@ -119,6 +127,7 @@ it("publishes the factors from its own range up first, and the others once the j
 	void first.lists.watch();
 	await expect.poll(() => first.published).toEqual([20_029, 20_051]);
 	first.lists.stop();
+
 	// The first one gives up its lock when it next wakes.
 	await sleep(50);
 	const second = openLists("A", (exponent) => first.published.includes(exponent), { from: 20_029 });
@@ -131,12 +140,18 @@ it("reports a damaged page once, fails no test for it, and uses the lists that r
 	const path = join(dataDir, "known.sqlite");
 	// The third page of 4 KiB has the table "known".
 	writeFileSync(path, readFileSync(path).fill(0xff, 8_192, 8_200));
+
 	const errors: string[] = [];
-	const { lists } = openLists("A", undefined, { onFailure: ({ message }) => void errors.push(message) });
+	const { lists } = openLists("A", undefined, {
+		onFailure: ({ message }) => {
+			errors.push(message);
+		},
+	});
 	await lists.read();
 	expect(lists.triedElsewhere(20_047)).toBeUndefined();
 	expect(lists.triedElsewhere(20_047)).toBeUndefined();
 	expect(errors).toEqual([expect.stringContaining("delete known.sqlite")]);
+
 	for (const suffix of ["", "-wal", "-shm"]) rmSync(path + suffix, { force: true });
 	await importList([TESTED]);
 	await lists.read();

@@ -21,11 +21,14 @@ async function start() {
 	const folder = bed.folder();
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir: folder });
 	onTestFinished(() => engine.close());
+
 	const node = new ScriptedNode({ search: "alone", from: EXPONENT });
 	const inputs: object[] = [];
+
 	const perform = (): void => {
 		for (const output of node.outputs.splice(0)) computation.handlers[output.type]?.(output);
 	};
+
 	const computation = createComputation(readConfig(NODE_OPTIONS, { "data-dir": folder, search: "alone" }, {}), {
 		engines: { searchEngine: engine, smallEngine: undefined, checkEngine: engine, proofEngine: engine },
 		core: node.core,
@@ -42,6 +45,7 @@ async function start() {
 		isStopping: () => false,
 	});
 	onTestFinished(() => computation.tests.cancelAll());
+
 	const search = (): void => {
 		node.pass(SECOND);
 		perform();
@@ -77,12 +81,15 @@ it("a proof is verified only after the pause", async () => {
 	const bytes = readFileSync(file);
 	const name = hash("sha256", bytes, "base64url");
 	const verdicts = () => inputs.filter(({ type }) => type === "proof-checked");
+
 	await computation.pause();
 	computation.proofs.storePiece(name, 0, bytes.toString("base64url"));
 	computation.proofs.check(1_277, name);
+
 	// The engine serves its requests in order, so it would have finished a check before these.
 	for (let round = 0; round < 30; round++) await engine.verifyProof(file);
 	expect(verdicts()).toEqual([]);
+
 	computation.resume();
 	await expect.poll(verdicts).toMatchObject([{ verdict: { res64 } }]);
 });

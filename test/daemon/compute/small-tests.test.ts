@@ -38,8 +38,10 @@ test("a small claim is tested without a process, and lets the node answer its pe
 	let turns = 0;
 	while ((await Promise.race([results, nextTurn()])) === undefined) turns++;
 	expect(turns).toBeGreaterThan(50);
+
 	const res64 = hex64(lucasLehmerResidue(2_207, 2_205));
 	expect(await results).toMatchObject([{ prime: true }, { prime: false, res64 }]);
+
 	void claims.test(19_937);
 	expect(checks.given()).toEqual([19_937]);
 });

@@ -10,30 +10,39 @@ import { SharedNetwork } from "../../simulation/shared-network.ts";
 /** Returns a recorder, the fields of its events, and the lines of a log that subscribes to them. */
 function startRecorder(now: () => number) {
 	const lines: { readonly text: string; readonly fields: object }[] = [];
-	const write = (fields: object, text: string): void => void lines.push({ text, fields });
+	const write = (fields: object, text: string): void => {
+		lines.push({ text, fields });
+	};
+
 	const log = { debug: write, info: write, warn: write, error: write } as unknown as Logger;
 	const events = new EventBus(5_001);
 	const emitted: object[] = [];
-	events.subscribe((_name, fields) => void emitted.push(fields));
+	events.subscribe((_name, fields) => {
+		emitted.push(fields);
+	});
 	return { recorder: new EventRecorder(events.emit, now), lines, emitted, ...logEvents(events, log, now) };
 }
 
 test("log lines that others can cause are limited per minute, and the number of omitted lines is logged once", () => {
 	let now = 0;
 	const { recorder, lines, emitted, linesWithheld } = startRecorder(() => now);
+
 	/** Returns how many of a hundred thousand lines are written. */
 	const flood = (name: EventName): number => {
 		const before = lines.length;
 		for (let line = 0; line < 100_000; line++) recorder.write(name, {});
 		return lines.length - before;
 	};
+
 	const written = flood("claim-unverified");
 	expect(written).toBeGreaterThan(50);
 	expect(written).toBeLessThan(500);
 	expect(emitted).toHaveLength(100_000);
 	expect(linesWithheld()).toEqual(100_000 - written);
+
 	const ban = { host: "lab1", minutes: 60 };
 	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", ban);
+
 	const banned = { text: LOG_LINES.banned.text, fields: { node: 5_001, ...ban } };
 	const omitted = { node: 5_001, of: LOG_LINES["claim-unverified"].text, lines: 100_000 - written };
 	expect(lines.slice(written)).toEqual([
@@ -43,6 +52,7 @@ test("log lines that others can cause are limited per minute, and the number of 
 		banned,
 	]);
 	expect(flood("claim-unverified")).toBe(written);
+
 	recorder.write("reset", {});
 	expect(flood("claim-unverified")).toBe(written);
 	// Lines about the node itself are not limited.
@@ -82,9 +92,11 @@ test("nodes that search together log what happens, without fields that every lin
 	network.runUntilResolved(600_000);
 	network.run(10_000);
 	const lines = logs.flatMap((log) => log.lines);
+
 	for (const fields of logs.flatMap((log) => log.emitted)) {
 		for (const field of ["level", "time", "node", "msg"]) expect(fields).not.toHaveProperty(field);
 	}
+
 	const expected = [
 		"page taken",
 		"page written",

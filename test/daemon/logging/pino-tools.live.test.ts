@@ -68,6 +68,7 @@ it.for([
 		.end()
 		.resume();
 	expect((await node.ended).code).toBe(1);
+
 	const err = { message: "a bug", stack: expect.stringContaining("faulty") };
 	expect(node.log.at(-1)).toMatchObject({ level, node: node.port, msg: "crashed", err });
 	expect(node.stderr).toContain("Error: a bug");

@@ -12,8 +12,9 @@ function sentences(minutes: number, testsAt: (minute: number) => TestingState[])
 	const lines: string[] = [];
 	const log = createProgressLog(
 		{
-			write: (name, facts) =>
-				void lines.push(toEvent({ level: "info", time: "", node: 1, msg: LOG_LINES[name].text, ...facts }, {}).text),
+			write: (name, facts) => {
+				lines.push(toEvent({ level: "info", time: "", node: 1, msg: LOG_LINES[name].text, ...facts }, {}).text);
+			},
 		},
 		0,
 	);

@@ -20,6 +20,7 @@ it("the rate of the network is calculated from recent results of trusted keys", 
 	rate.addBatch(now, { key: "trusted", at: now - 2_000, ...batch });
 	rate.addBatch(now, { key: "untrusted", at: now - 1_000, ...batch });
 	rate.addBatch(now, { key: "trusted", at: now - 100 * MINUTE_MS, ...batch });
+
 	const isTrusted = (key: string): boolean => key === "trusted";
 	expect(rate.othersRate(now, isTrusted)).toEqual({ tests: 1, squarings: 100 });
 	expect(rate.othersRate(now + 10 * MINUTE_MS, isTrusted)).toEqual({ tests: 0, squarings: 0 });

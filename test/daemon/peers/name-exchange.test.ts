@@ -17,6 +17,7 @@ function lanNode() {
 		{ keyOf: () => "r7ly7S-mXYZ", signedNameOf: () => "" },
 	);
 	labels.setLanName(OWN, "lab1");
+
 	const clones = new Clones(
 		OWN,
 		() => clock.now,
@@ -32,6 +33,7 @@ function lanNode() {
 		wire.send([{ link, peer: PEER }], message);
 		return sent.get(link).msg_lan;
 	};
+
 	const open = (link: number, info = {}) =>
 		wire.opened({ link, direction: "accepted", address: "", host: `10.0.0.${link}`, loopback: false, ...info });
 	const hear = (link: number, id: number, msg_lan?: unknown) =>
@@ -43,8 +45,10 @@ function lanNode() {
 it("prefers the host name to the address, and that to the key", () => {
 	const { labels, hear } = lanNode();
 	expect(labels.ofId(PEER)).toBe("key r7ly7S-m");
+
 	hear(2, PEER, { name: 7, run: [], clones: [null, {}] });
 	expect(labels.ofId(PEER)).toBe("10.0.0.2");
+
 	hear(2, PEER, { name: "lab2\u0007" });
 	hear(3, PEER, { name: "impostor" });
 	expect(labels.ofId(PEER)).toBe("lab2");
@@ -61,6 +65,7 @@ it.each([{ host: "203.0.113.9" }, { swarmKey: "key" }, { isVisitor: true }])("se
 	const { sentField, open, hear } = lanNode();
 	hear(2, PEER, { name: "lab2" });
 	open(4, info);
+
 	const forwarded = { ...ping(PEER), msg_type: "PRIME", data: 7 } as const;
 	expect(sentField(3, forwarded)).toEqual({ name: "lab2" });
 	for (const message of [ping(OWN), forwarded]) expect(sentField(4, message)).toBeUndefined();
@@ -107,6 +112,7 @@ it("reports clones in a PRIME, which may be all that a displaced link carries", 
 	const fields = () => sentField(2, { ...ping(OWN), msg_type: "PRIME", data: 2 });
 	hear(2, PEER, { run: "aaaaaaaa" });
 	expect(fields()).toEqual({ name: "lab1" });
+
 	for (const link of [3, 2, 3]) {
 		clock.now += 5_000;
 		hear(link, PEER, { run: link === 2 ? "aaaaaaaa" : "bbbbbbbb" });

@@ -9,9 +9,11 @@ import { TestBed } from "../../helpers/test-bed.ts";
 it("every counter reaches /metrics and the state that the dashboard reads", async () => {
 	const bed = new TestBed();
 	onTestFinished(() => bed.close());
+
 	const port = await freePorts(2);
 	const node = bed.run(["--port", `${port}`, "--http", `${port + 1}`, "--to", "4"], { cwd: bed.folder() });
 	await node.logged("prime found");
+
 	const get = (path: string) => fetch(`http://127.0.0.1:${port + 1}/${path}`);
 	const { counters = {} } = readState(await (await get("state")).json());
 	const metrics = await (await get("metrics")).text();

@@ -33,8 +33,10 @@ function reportOf(
 it("contains no gap below the search range", () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
 	network.start();
+
 	const readSearch = reportOf(network, network.daemons[0]!);
 	while (readSearch().gaps.length === 0) network.run(1_000);
+
 	const blockEnd = blockOf(RANGE.from).end;
 	expect(readSearch()).toMatchObject({ frontier: expect.toSatisfy((frontier: number) => frontier < blockEnd) });
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
@@ -45,6 +47,7 @@ it("is reported although thousands of keys hold full leases", { tags: "long" }, 
 	const [daemon] = network.daemons as [SimulatedDaemon];
 	network.start();
 	network.run(1_000);
+
 	const { journals, scheduler } = daemon.core.shared!;
 	for (let index = 0; index < 3_000; index++) {
 		const key = `key ${index}`;
@@ -65,11 +68,14 @@ it("lists the long test of a node that is switched off, and when it was last see
 	const [watcher, absent] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 	network.start();
 	network.run(600_000);
+
 	const [key, stoppedAt] = [absent.key.slice(0, 8), network.clock.now];
 	absent.stop();
 	network.run(1_800_000);
+
 	const { reservations } = reportOf(network, watcher)();
 	expect(reservations).toHaveLength(2);
+
 	const seenAt = (isAbsent: boolean): number => reservations.find((each) => (each.key === key) === isAbsent)!.last_seen;
 	expect(seenAt(false) - seenAt(true)).toBeGreaterThanOrEqual((network.clock.now - stoppedAt) / 1_000 - 1);
 });
@@ -87,26 +93,32 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		network.run(40_000);
 		const readSearch = reportOf(network, daemon);
 		const report = readSearch();
+
 		const { knowledge } = daemon.core.shared!.evidence;
 		expect(report).toMatchObject({ mode: "shared", ...RANGE, frontier: knowledge.frontier });
 		expect(report.leases).toHaveLength(3);
 		expect(report.leases[0]!.key).toBe(daemon.key.slice(0, 8));
 		for (const { until } of report.leases) expect(until * 1_000).toBeGreaterThan(network.clock.now);
 		expect(new Set(report.strip!.holders.flat())).toEqual(new Set([0, 1, 2]));
+
 		const { tested, primes, double_checked, factored, disputed } = report.settled;
 		expect(tested + primes + double_checked + factored).toBeGreaterThan(50);
 		expect(disputed).toBe(0);
+
 		const ownTests = [...new Set(knowledge.table.exponentsOf(0))].filter(
 			(each) => knowledge.state(each) !== "factored",
 		);
 		expect(report.verified_here).toBe(factored + ownTests.length);
 		expect(report.on_others_word).toBe(tested + primes + double_checked - ownTests.length);
 		expect(report.standing.map(({ state }) => state)[0]).toBe("own");
+
 		const others = report.standing.slice(1);
 		expect(others).toHaveLength(2);
+
 		for (const { state, confirmed } of others) {
 			expect(state === "known" || (state === "stranger" && confirmed! < 5)).toBe(true);
 		}
+
 		expect(report.keys.known + report.keys.stranger).toBe(2);
 		expect(report.standing.reduce((sum, { records }) => sum + records, 0)).toBe(report.records);
 		for (const gap of report.gaps) expect(gap.below).toBeGreaterThan(gap.from);
@@ -117,6 +129,7 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		const first = readSearch();
 		network.run(900);
 		expect(readSearch()).toBe(first);
+
 		network.run(100);
 		expect(readSearch()).not.toBe(first);
 	});
@@ -124,6 +137,7 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 	it("says at the end that every exponent has a result", { tags: "long" }, () => {
 		network.runUntilResolved(600_000);
 		network.run(10_000);
+
 		const report = reportOf(network, daemon)();
 		expect(report).toMatchObject({ frontier: null, gaps: [], keys: { known: 2, stranger: 0, wrong: 0, forked: 0 } });
 		expect(report.settled.primes).toBe(2);
@@ -145,7 +159,11 @@ describe("the bounds of the strip", () => {
 				const { bounds } = stripBounds({ from, to, frontier, highest });
 				expect(bounds.length).toBeLessThanOrEqual(MAX_BOUNDS);
 				expect(bounds[0]).toBe(from);
-				for (const [index, bound] of bounds.entries()) if (index > 0) expect(bound).toBeGreaterThan(bounds[index - 1]!);
+
+				for (const [index, bound] of bounds.entries()) {
+					if (index > 0) expect(bound).toBeGreaterThan(bounds[index - 1]!);
+				}
+
 				const end = bounds.at(-1)!;
 				if (to === null) expect(end).toBeGreaterThan(highest);
 				else expect(end).toBeLessThanOrEqual(to + 1);
@@ -175,6 +193,7 @@ it("a column contains the results and the leases of its exponents", () => {
 	knowledge.setTrusted(0, true);
 	knowledge.add(0, { kind: "LL", exponent: 9_689, res64: "0000000000000000", shift: 1 });
 	knowledge.add(0, { kind: "LL", exponent: 10_007, res64: "00000000000000AB", shift: 1 });
+
 	const bounds = { scale: "linear", bounds: [9_000, 10_000, 11_000] } as const;
 	const strip = stripState(bounds, knowledge.states.strip(bounds.bounds), [
 		[8_704, 9_728, 10_752],

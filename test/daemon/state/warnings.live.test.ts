@@ -63,6 +63,7 @@ async function nodeWithClock(args: readonly string[]) {
 		writeFileSync(`${file}.new`, `+${(minutes += more)}m`);
 		renameSync(`${file}.new`, file);
 	};
+
 	advance(0);
 	const env = { LD_PRELOAD: FAKETIME!, FAKETIME_TIMESTAMP_FILE: file, FAKETIME_NO_CACHE: "1" };
 	return { node: await bed.node(args, { env }), advance };
@@ -72,6 +73,7 @@ it("gives the latest cause for having no peer, while it has none", async () => {
 	const port = String(await freePorts());
 	const node = await bed.node(["--peers", port, "--stale-after", "600"]);
 	await untilWarns(node, /^No peer is connected: could not reach .* \(the connection was refused/);
+
 	const peer = await bed.node(["--port", port, "--peers", String(node.port), "--stale-after", "600"]);
 	await untilCalm(node);
 	await peer.end("SIGTERM");
@@ -84,6 +86,7 @@ it("does not warn until the first dial to a remembered peer has failed", async (
 	const earlier = await bed.node([...args, "--peers", String(peer.port)]);
 	await untilHasPeersResult(earlier);
 	await earlier.end("SIGTERM");
+
 	// The system accepts the connection, but the suspended peer does not answer.
 	signalAll([peer.pid], "SIGSTOP");
 	const node = await bed.node(args);
@@ -135,13 +138,16 @@ it("shows a failed save, as does the answer to pause, whatever the engine report
 	const node = await bed.node([...testOf(216_091), "--throttle", "20"]);
 	await untilSquaring(node);
 	expect(await warningsOf(node)).toBe("");
+
 	const tests = join(await folderOf(node), "tests");
 	replaceWithFile(tests);
 	await until("pause has its outcome", async () => (await command(node, "pause")).includes("has paused"));
 	expect(await command(node, "pause")).toMatch(/has paused, but could not save \(M216091: cannot save/);
+
 	rmSync(tests);
 	const squarings = async (): Promise<number> => (await node.state()).search.squarings_done;
 	const before = await squarings();
+
 	await command(node, "resume");
 	await until("it squares again", async () => (await squarings()) > before);
 	signalAll(descendants(node.pid), "SIGKILL");
@@ -154,6 +160,7 @@ it("shows a failed test for an hour", async ({ skip }) => {
 	const [dir, port] = [bed.folder(), String(await freePorts())];
 	const tests = join(dir, `node-${port}`, "tests");
 	replaceWithFile(tests);
+
 	const { node, advance } = await nodeWithClock([...testOf(9_689), "--data-dir", dir, "--port", port]);
 	await untilWarns(node, /^A test failed within the last hour: cannot read the saved test/);
 	rmSync(tests);
@@ -162,6 +169,7 @@ it("shows a failed test for an hour", async ({ skip }) => {
 		return (await node.state()).biggest_prime === 9_689;
 	});
 	expect(await warningsOf(node)).toContain("A test failed");
+
 	advance(61);
 	await untilCalm(node);
 });
@@ -177,8 +185,10 @@ it("says that a test gets no processor time, but not during a pause", async ({ s
 	skip(FAKETIME === undefined || !HAS_PROC, "needs libfaketime and /proc");
 	const { node, advance } = await nodeWithClock(SLOW_TEST);
 	await until("it has begun", async () => readdirSync(join(await folderOf(node), "tests")).length > 0);
+
 	const computing = descendants(node.pid);
 	signalAll(computing, "SIGSTOP");
+
 	try {
 		await until("it warns", async () => {
 			advance(10);

@@ -52,11 +52,13 @@ it("the reference has every command, option and variable", async () => {
 			const section = sectionOf(name, command, LIKE_RUN.includes(name) ? rowsOfRun : []);
 			const missing = words[name]!.filter((word) => /^--(?!help|version)/.test(word) && !section.join().includes(word));
 			expect(missing, `in the help of ${name}`).toEqual([]);
+
 			rows.push([`[${name}](#${name})`, command.summary]);
 			sections.push(...section);
 		}
 		index.push(table([heading, ""], rows));
 	}
+
 	await expectPage("commands", [
 		"# Commands and options",
 		"Without a command, `gimps-node` defaults to `run`. Every command takes `--help` and `--version`, and `gimps-node completion` prints a completion script for your shell. See also [config files, other variables and exit codes](configuration.md).",

@@ -108,6 +108,7 @@ describe("an attack", skipFor(skipReason), () => {
 		const node = await lab.node("node");
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 20)));
 		await many.until("the attacker has opened many connections", () => Number(many.reports.at(-1)?.["opened"]) > 100);
+
 		const visits = lab.program("visitor", visitor("10.77.0.1", 20));
 		await visits.until("the peer has made all its connections", () => visits.reports.length === 20);
 		expect(visits.reports.filter(({ welcome }) => welcome === true)).toHaveLength(20);
@@ -117,8 +118,10 @@ describe("an attack", skipFor(skipReason), () => {
 	test.concurrent("by an endless stream of connections does not keep out a peer whose first message is late", async (context) => {
 		const lab = await openLab(context, ["node", "crowd", "visitor"]);
 		await lab.node("node");
+
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 60)));
 		await many.until("the attacker has opened many connections", () => Number(many.reports.at(-1)?.["opened"]) > 200);
+
 		const visits = lab.program("visitor", visitor("10.77.0.1", 10, 1_000));
 		await visits.until("the peer has made all its connections", () => visits.reports.length === 10);
 		expect(visits.reports.filter(({ welcome }) => welcome === true)).toHaveLength(10);
@@ -142,6 +145,7 @@ describe("an attack", skipFor(skipReason), () => {
 			await lab.node("a", options),
 			await lab.node("b", [...options, "--id", "5002", "--peers", `10.77.0.1:${PORT}`]),
 		];
+
 		const attackers = [
 			lab.program("x", falseClaims("10.77.0.1", 50_000, EXPENSIVE_EXPONENTS)),
 			lab.program("y", falseClaims("10.77.0.2", 51_000, EXPENSIVE_EXPONENTS)),
@@ -149,10 +153,12 @@ describe("an attack", skipFor(skipReason), () => {
 		for (const attacker of attackers) {
 			await attacker.until("it has sent many claims", () => Number(attacker.reports.at(-1)?.["sent"]) > 2_000);
 		}
+
 		const found = lab.program("finder", finder("10.77.0.1", 4_423));
 		for (const host of ["a", "b"]) {
 			await until("the real prime is accepted", async () => (await lab.state(host)).biggest_prime === 4_423);
 		}
+
 		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
 		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
 		for (const node of nodes) expect(node.log.filter(({ msg }) => msg === "banned" || msg === "fault")).toEqual([]);
@@ -164,6 +170,7 @@ describe("an attack", skipFor(skipReason), () => {
 		const lab = await openLab(context, ["node", "attacker", "web"]);
 		lab.name("elsewhere.example", "127.0.0.1");
 		lab.name("link-local.example", "169.254.7.7");
+
 		const node = await lab.node("node", ["--log-level", "debug"]);
 		const own = lab.program("node", webServer("127.0.0.1", 7_000));
 		const web = lab.program("web", webServer("0.0.0.0", 8_000));
@@ -176,6 +183,7 @@ describe("an attack", skipFor(skipReason), () => {
 			"web:8000",
 		];
 		const attacker = lab.program("attacker", announcer("10.77.0.1", announced));
+
 		// The last announced address is allowed. When the node connects to it, it has processed all
 		// others.
 		await web.until("the web server is visited", () => web.reports.length > 0);
@@ -186,10 +194,12 @@ describe("an attack", skipFor(skipReason), () => {
 				({ msg, address }) => msg === "dial failed" && /169\.254|127\.0\.0\.1|64:ff9b/.test(String(address)),
 			),
 		).toEqual([]);
+
 		// A host whose answer was not a message can still connect as a node.
 		await until("the node has disconnected from the web server", () =>
 			web.reports.some(({ closed }) => closed === true),
 		);
+
 		const visits = lab.program("web", visitor("10.77.0.1", 3));
 		await visits.until("a node on that host has connected", () => visits.reports.length === 3);
 		expect(visits.reports).toEqual([{ welcome: true }, { welcome: true }, { welcome: true }]);

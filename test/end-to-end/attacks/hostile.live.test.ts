@@ -154,6 +154,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 	"hundreds of false claims": async () => {
 		const claims = primesFrom(2_300, 300).filter((exponent) => ![3_217, 4_253, 4_423].includes(exponent));
 		claims.push(2 ** 40, 2 ** 50, Number.MAX_SAFE_INTEGER);
+
 		// Only a few claims on each link, because the node soon disconnects, and the attacker
 		// reconnects.
 		while (claims.length > 0) {
@@ -167,6 +168,7 @@ const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "s
 			await readToTheEnd(peer);
 			peer.close();
 		}
+
 		return [];
 	},
 };

@@ -86,11 +86,14 @@ test.for(CASES)("$advice", async ({ before, first, wrong, advice, fix, right = w
 		line.replaceAll(/PORT(\d)/g, (_, n) => String(port + Number(n) - 1)).replaceAll("$1", () => captured);
 	if (before !== undefined) execSync(fill(before), { cwd });
 	if (first !== undefined) await run(cwd, fill(first));
+
 	const provoked = await run(cwd, fill(wrong));
 	expect(provoked.output).toMatch(advice);
+
 	await provoked.command.end("SIGTERM");
 	const [, captured] = advice.exec(provoked.output)!;
 	if (fix !== undefined) execSync(fill(fix, captured), { cwd });
+
 	const { code, output } = await run(cwd, fill(right, captured));
 	expect(output).not.toMatch(advice);
 	expect(code, output).toBe(0);

@@ -26,11 +26,14 @@ test("the script `start` of an archive does its work although nobody reads its o
 	// ask.js works in the folder above its own, so the test runs a copy.
 	const archive = bed.folder();
 	for (const name of ["bin", "work"]) mkdirSync(join(archive, name));
+
 	for (const file of ["package.json", "bin/ask.js", "bin/runtime.js"]) {
 		copyFileSync(join(ROOT, file), join(archive, file));
 	}
+
 	symlinkSync(join(ROOT, "dist"), join(archive, "dist"));
 	writeFileSync(join(archive, "work", "worktodo.txt"), "Test=4423\n");
+
 	const start = bed.run([], {
 		program: [process.execPath, join(archive, "bin", "ask.js")],
 		env: { GIMPS_NODE_EXIT_WHEN_DONE: "true", GIMPS_NODE_NICE: "0" },

@@ -32,6 +32,7 @@ test("the command line has precedence over the environment, then the file, then 
 		workers: 0,
 		peers: "5999",
 	});
+
 	const env = {
 		GIMPS_NODE_CONFIG: config,
 		GIMPS_NODE_PORT: "2",
@@ -73,6 +74,7 @@ test("status prints the state of a node as a table and as JSON", async () => {
 	expect(table.stdout).toMatch(
 		new RegExp(`^Largest prime +none found yet\\nThis node +${node.port} Sophie Germain is not searching`),
 	);
+
 	const state: NodeState = JSON.parse(json.stdout);
 	expect(state).toMatchObject({ id: node.port, biggest_prime: 2, awake: true });
 });
@@ -96,14 +98,17 @@ test("a cluster passes shared options to its nodes, and writes a log file for ea
 	});
 	await cluster.logged("message received", { node: port, msg_type: "PONG" });
 	await cluster.logged("message received", { node: port + 1, msg_type: "PONG" });
+
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
 	const state = (await (await fetch(`${url}/${port}/state`)).json()) as NodeState;
 	expect(state).toMatchObject({ id: port, stale_after: 3, search: { workers: 0 } });
+
 	// The system uses ports from 32,768 on for outgoing connections, so a node's HTTP port must be
 	// lower.
 	const nodes = (await (await fetch(`${url}/nodes`)).json()) as readonly { readonly url: string }[];
 	expect(nodes.filter((node) => Number(new URL(node.url).port) >= 32_768)).toEqual([]);
 	expect(await cluster.end("SIGTERM")).toEqual({ code: 0, signal: null });
+
 	for (const id of [port, port + 1]) {
 		const lines = readFileSync(join(folder, `node-${id}.log`), "utf8")
 			.trimEnd()
@@ -115,6 +120,7 @@ test("a cluster passes shared options to its nodes, and writes a log file for ea
 test("--help opens with the daemon's command, and names every command within 60 lines", async () => {
 	const help = bed.run(["--help"]);
 	expect((await help.ended).code).toBe(0);
+
 	const lines = help.stdout.trimEnd().split("\n");
 	expect(lines[0]).toBe("Usage: gimps-node --port 5001 --peers 5002,5003");
 	expect(lines.length).toBeLessThanOrEqual(60);
@@ -182,6 +188,7 @@ test("status asks the HTTP port in the environment, and the node in its data fol
 	const dataDir = bed.folder();
 	const other = await bed.node(["--name", "other"]);
 	await (await bed.node(["--name", "mine", "--data-dir", dataDir])).logged("node started");
+
 	const env = { GIMPS_NODE_HTTP: new URL(other.url).port, GIMPS_NODE_DATA_DIR: dataDir };
 	const shown = async (): Promise<unknown> => {
 		const status = bed.run(["status", "--json"], { env, tied: false });
@@ -189,6 +196,7 @@ test("status asks the HTTP port in the environment, and the node in its data fol
 		return JSON.parse(status.stdout).name;
 	};
 	expect(await shown()).toBe("other");
+
 	await other.end("SIGTERM");
 	expect(await shown()).toBe("mine");
 });

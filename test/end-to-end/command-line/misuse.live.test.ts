@@ -123,6 +123,7 @@ describe.concurrent("wrong usage", () => {
 		const node = bed.run(["--port", busyPort, "--pingEvery=0", "--dataDir", data], {});
 		expect((await node.ended).code).toBe(WRONG_USAGE);
 		expect(node.stderr).toMatch(/--ping-every: must be a number of seconds/);
+
 		const results = bed.run(["results", "--dataDir", data]);
 		expect((await results.ended).code).toBe(FAILED);
 		expect(results.stderr).toContain(join(data, "node-5001"));
@@ -283,6 +284,7 @@ describe.concurrent("a command that the system refuses", () => {
 		const ended = bed.run(["cluster", ...(await args())], { env: { GIMPS_NODE_DATA_DIR: join(folder, "clusters") } });
 		expect(await ended.ended).toEqual({ code: FAILED, signal: null });
 		expect(ended.stdout).toBe("");
+
 		const [last, ...earlier] = ended.stderr.trimEnd().split("\n").toReversed();
 		expect(last).toMatch(message);
 		expect(earlier.filter((line) => !/^(dashboard: |node \d+: pid )/.test(line))).toEqual([]);

@@ -63,7 +63,9 @@ test.each([
 		0,
 		"127.0.0.1",
 	);
-	onTestFinished(() => void server.close());
+	onTestFinished(() => {
+		server.close();
+	});
 	await once(server, "listening");
 	expect(await run(["status", String((server.address() as AddressInfo).port)])).toEqual({
 		code: 1,
@@ -121,6 +123,7 @@ test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz"
 	const port = await freePorts();
 	const dashboard = bed.run(["dashboard", "--nodes", String(await freePorts()), "--http", String(port)]);
 	await expect.poll(() => dashboard.stderr).toContain("dashboard:");
+
 	const request = get(`http://127.0.0.1:${port}/healthz`, {
 		headers: { connection: "Upgrade, HTTP2-Settings", upgrade: "h2c" },
 	});

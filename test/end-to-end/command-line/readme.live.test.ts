@@ -63,7 +63,9 @@ test("the commands of the README print what it shows", async ({ skip }) => {
 			detached: true,
 			stdio: ["ignore", "pipe", "inherit"],
 		});
-		onTestFinished(() => void (shell.exitCode === null && process.kill(-shell.pid!, "SIGKILL")));
+		onTestFinished(() => {
+			if (shell.exitCode === null) process.kill(-shell.pid!, "SIGKILL");
+		});
 		let output = "";
 		shell.stdout.on("data", (data) => (output += data));
 		return () => output;

@@ -46,12 +46,15 @@ describe("a node", () => {
 		const node = await bed.node(ONE_WORKER, { tied: false });
 		const peer = await bed.peer(node, 44_001);
 		await node.logged("prime found");
+
 		const started = children(node);
 		expect(await node.end(signal)).toEqual({ code: 0, signal: null });
 		expect(node.stdout.endsWith("\n")).toBe(true);
+
 		const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/);
 		expect(node.log.at(-1)).toMatchObject({ level: "info", time, node: expect.any(Number), msg: "node stopped" });
 		expect(node.stderr).toBe("");
+
 		await until("its peer's connection is closed", () => peer.isClosed);
 		await allGone(started);
 	});
@@ -67,6 +70,7 @@ describe("a node", () => {
 			const pid = Number(node.stderr || node.pid);
 			await bed.peer(node, 44_003);
 			process.kill(pid, "SIGHUP");
+
 			const { msg_id: before } = await node.state();
 			await until("it has sent more PINGs", async () => (await node.state()).msg_id > before + 5);
 			process.kill(pid, "SIGTERM");
@@ -78,6 +82,7 @@ describe("a node", () => {
 		skip(process.platform === "win32", "needs Unix");
 		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
+
 		signalAll([node.pid, ...children(node)], "SIGUSR1");
 		await node.post("sleep");
 		await node.logged("node asleep");
@@ -93,6 +98,7 @@ describe("a node", () => {
 			const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 			// The node is first stopped before it has any result.
 			await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
+
 			const node = bed.run([
 				...where,
 				"--workers",
@@ -106,6 +112,7 @@ describe("a node", () => {
 				"--exit-when-done",
 			]);
 			expect(await node.ended).toEqual({ code: 0, signal: null });
+
 			// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
 			// because a busy machine may stretch the others.
 			const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
@@ -130,9 +137,11 @@ describe("a node", () => {
 
 	test("leaves no compute process behind if it is killed", async ({ skip }) => {
 		skip(!HAS_PROC, "needs /proc");
+
 		// Without a throttle, the compute process is busy when its parent dies.
 		const node = await bed.node(["--workers", "1", ...ON_ENGINE], { tied: false });
 		await node.logged("prime found");
+
 		const started = children(node);
 		await node.end("SIGKILL");
 		await allGone(started);
@@ -142,10 +151,12 @@ describe("a node", () => {
 		const node = await bed.node(["--log-level", "debug"], { tied: false });
 		const { url } = node;
 		node.child.stdout!.destroy();
+
 		const peer = await bed.peer(node, 44_002);
 		for (let count = 0; count < 50; count++) await peer.ping();
 		expect((await fetch(`${url}/healthz`)).status).toBe(200);
 		expect(node.hasEnded).toBe(false);
+
 		node.child.kill("SIGTERM");
 		expect((await node.ended).code).toBe(0);
 	});
@@ -153,6 +164,7 @@ describe("a node", () => {
 	test("ends together with the process that started it with an IPC channel", async () => {
 		const node = await bed.node(ONE_WORKER);
 		await node.logged("prime found");
+
 		const started = children(node);
 		node.child.disconnect();
 		expect(await node.ended).toEqual({ code: 0, signal: null });
@@ -184,11 +196,13 @@ describe("a cluster", () => {
 			const started = await cluster({ tied: false });
 			const url = /dashboard: (\S+)/.exec(started.stderr)![1]!;
 			const nodes = (await (await fetch(`${url}/nodes`)).json()) as readonly { readonly id: number }[];
+
 			// The state is missing if the node does not answer the dashboard in time.
 			const messageId = async (): Promise<number | undefined> => {
 				const state = (await (await fetch(`${url}/${nodes[0]!.id}/state`)).json()) as { readonly msg_id?: number };
 				return state.msg_id;
 			};
+
 			for (const name of unread) started.child[name]!.destroy();
 			const before = await until("a node answers", messageId);
 			await until("the node has sent more messages", async () => ((await messageId()) ?? 0) > before + 3);

@@ -62,12 +62,15 @@ test("a cluster shows the live view, and restores the terminal", async ({ skip }
 	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
 	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C to stop/);
 	expect(started.stdout).not.toContain('"level"');
+
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
+
 	const after = started.stdout.split(LEAVE_ALTERNATE_SCREEN)[1];
 	expect(after).toMatch(/^no primes in \d+ s; logs in .*node-\*\.log\r\nended with 0\r\n/);
 	expect(after).toMatch(/isig icanon .* echo /);
 	expect(started.stdout).toContain(SHOW_CURSOR + LEAVE_ALTERNATE_SCREEN);
+
 	const lines = readFileSync(join(folder, `node-${port}.log`), "utf8")
 		.trimEnd()
 		.split("\n");
@@ -78,15 +81,18 @@ test("the live view counts down to the eviction of a silent node", async ({ skip
 	skip(!hasScript, "needs `script` from util-linux");
 	const { started } = await cluster();
 	await untilShown(started, /\d+ \w+ and \d+ \w+\S* \S*connected/);
+
 	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
 	const { nodes } = (await (await fetch(`http://127.0.0.1:${dashboardPort}/cluster`)).json()) as ClusterState;
 	const pid = nodes[0]!.pid!;
 	process.kill(pid, "SIGSTOP");
+
 	try {
 		await untilShown(started, /silent for \d+ s, will be evicted in \d s/);
 	} finally {
 		process.kill(pid, "SIGCONT");
 	}
+
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
 });
@@ -105,6 +111,7 @@ test("a cluster that cannot start prints the reason below the earlier output", a
 	skip(!hasScript, "needs `script` from util-linux");
 	const busy = createServer().listen(0, "127.0.0.1");
 	await once(busy, "listening");
+
 	const port = String((busy.address() as AddressInfo).port);
 	const started = onTerminal([
 		"cluster",
@@ -136,6 +143,7 @@ test("a node writes coloured lines, or JSON with --log-format json", async ({ sk
 	);
 	await untilShown(json, /^\{"level":"info","time":"[^"]+","node":\d+,"host":/m);
 	for (const started of [pretty, json]) started.child.stdin!.write(CTRL_C);
+
 	for (const started of [pretty, json]) {
 		await started.ended;
 		expect(started.stdout).toContain("ended with 0");
@@ -189,6 +197,7 @@ const screen = openScreen({ onRedraw: () => {}, onQuit: () => {} });
 screen.draw(["a picture"]);
 throw new Error("a bug");\n`,
 	);
+
 	const started = bed.run(["-qefc", `'${process.execPath}' '${file}'; stty -a`, "/dev/null"], {
 		program: ["script"],
 		tied: false,
@@ -196,6 +205,7 @@ throw new Error("a bug");\n`,
 		env: { TERM: "xterm-256color", SHELL: "/bin/sh" },
 	});
 	await started.ended;
+
 	const [picture, after] = started.stdout.split(LEAVE_ALTERNATE_SCREEN);
 	expect(picture).toContain("a picture");
 	expect(after).toMatch(/Error: a bug[^]*isig icanon .* echo /);
@@ -217,6 +227,7 @@ test.for([
 		require("node:module").syncBuiltinESMExports();
 		import("${style.href}").then((style) => console.log("full screen: " + style.canUseFullScreen()));`,
 		);
+
 		const line = `set -m; '${process.execPath}' '${program}' ${ending}`;
 		const env = { TERM: "xterm", SHELL: "/bin/sh" };
 		const shell = bed.run(["-qefc", line, "/dev/null"], { program: ["script"], tied: false, hasStdin: true, env });

@@ -34,24 +34,31 @@ test("lines of an unread log are dropped and counted, and the node can be stoppe
 			});
 		while (noise.isOn && peer.writable && peer.write(`${Array.from({ length: 100 }, ping).join("\n")}\n`));
 	};
+
 	peer.on("connect", sendPings).on("drain", sendPings).resume();
 	node.child.stdout!.pause();
 	await until("lines are lost", async () => (await droppedLines(node)) > 0);
+
 	// This lets a slow reader catch up.
 	noise.isOn = false;
 	node.child.stdout!.resume();
+
 	// Parsing megabytes of the log at every look would make the reader slower still.
 	await until("the loss is reported", () => node.stdout.includes("lines lost"));
 	const { lines } = await node.logged("lines lost");
 	expect(Number(lines)).toBeGreaterThan(0);
+
 	node.child.stdout!.pause();
 	noise.isOn = true;
 	sendPings();
+
 	const before = await droppedLines(node);
 	await until("more lines are lost", async () => (await droppedLines(node)) > before);
+
 	const exit = once(node.child, "exit");
 	node.child.kill("SIGTERM");
 	expect(await exit).toEqual([0, null]);
+
 	peer.destroy();
 	node.child.stdout!.resume();
 });

@@ -75,6 +75,7 @@ describe("the image", () => {
 			env,
 			encoding: "utf8",
 		});
+
 		first.kill();
 		expect(status).toBe(health === "healthy" ? 0 : 1);
 		expect(stderr).toMatch(health === "healthy" ? /^$/ : `/127.0.0.1/${env.GIMPS_NODE_HTTP}`);
@@ -150,6 +151,7 @@ class Host {
 			localPath(text),
 		]);
 		const env = Object.fromEntries(environment) as Record<string, string>;
+
 		this.name = name;
 		this.id = Number(command[command.indexOf("--port") + 1]);
 		this.#http = command[command.indexOf("--http") + 1]!;

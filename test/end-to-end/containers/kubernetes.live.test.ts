@@ -91,12 +91,14 @@ function startPod(onHost: readonly [string, ...string[]], name: string, folder: 
 		`mkdir -p ${root}${target}; mount --rbind ${source} ${root}${target}`;
 	const volumes = container.volumeMounts.map((mount: { name: string; mountPath: string }) => {
 		if (mount.name === "club") return bind(join(folder, "club"), mount.mountPath);
+
 		const volume = join(folder, `${mount.name}-${name}`);
 		mkdirSync(volume, { recursive: true });
 		chownSync(volume, 0, fsGroup);
 		chmodSync(volume, 0o2775);
 		return bind(volume, mount.mountPath);
 	});
+
 	const system = ["/usr", "/lib", "/lib64", "/etc", "/dev", "/proc", "/sys"].map(
 		(path) => `if [ -d ${path} ]; then ${bind(path, path)}; fi`,
 	);

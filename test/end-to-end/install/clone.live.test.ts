@@ -57,11 +57,14 @@ test("after a pull, the old build keeps its version, and says that it is old", (
 	const run = () => spawnSync(process.execPath, [join(clone, "bin/gimps-node.js"), "--version"], { encoding: "utf8" });
 	writeFileSync(join(clone, "src/.DS_Store"), "");
 	expect(run().stderr).toBe("");
+
 	// As after a build, the stamp is now newer than all sources.
 	utimesSync(join(clone, "dist/.built-program"), new Date(), new Date());
 	expect(run().stderr).toBe("");
+
 	appendFileSync(join(clone, "src/cli/main.ts"), "\n");
 	expect(run().stderr).toMatch(/^gimps-node: this build is older than its sources: run `npm run build` in .*\n$/);
+
 	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
 	expect(run()).toMatchObject({ status: 0, stdout: `${manifest.version}\n` });
 });
@@ -73,8 +76,10 @@ test("a read-only clone works if it is built, and otherwise says what to do", ({
 	const [program, ...args] = [...asUser, process.execPath, join(clone, "src/build/setup.js"), "--repair"];
 	const build = () => spawnSync(program, args, { encoding: "utf8" });
 	chmodSync(join(clone, "dist"), 0o555);
+
 	const whenBuilt = build();
 	appendFileSync(join(clone, "src/cli/main.ts"), "\n");
+
 	const whenOutdated = build();
 	chmodSync(join(clone, "dist"), 0o755);
 	expect(whenBuilt).toMatchObject({ status: 0, stderr: "" });
@@ -93,8 +98,10 @@ test("three commands finish an interrupted build once, but an installed package 
 		expect(command.stdout).toBe("");
 		return command.stderr;
 	};
+
 	rmSync(join(clone, "dist/standalone"), { recursive: true });
 	expect((await Promise.all([run(), run(), run()])).join().match(/building gossip/g)).toHaveLength(1);
+
 	for (const path of ["src/build", "dist/python"]) rmSync(join(clone, path), { recursive: true });
 	expect(await run()).toContain("it has not been built; reinstall gimps-node");
 });
@@ -102,12 +109,14 @@ test("three commands finish an interrupted build once, but an installed package 
 test("a cluster does not wait for gossip.html, but a command that needs it does", async () => {
 	const [clone, cwd] = [copyClone(), bed.folder()];
 	rmSync(join(clone, "dist/standalone"), { recursive: true });
+
 	const build = bed.run(["--cluster-first"], {
 		program: [process.execPath, join(clone, "src/build/setup.js")],
 		tied: false,
 	});
 	await build.printed("building");
 	expect(build.stderr).toMatch(/^gimps-node set-up: building the rest in the background/);
+
 	const command = bed.run(["page", "gossip.html"], {
 		program: [process.execPath, join(clone, "dist/cli/main.js")],
 		cwd,
@@ -144,8 +153,10 @@ test.for([...Object.keys(USER_SCRIPTS).map((name) => `npm run --silent ${name}`)
 		const script = bed.run([...args, ...options], { program: [program], cwd: copyClone(), tied: false });
 		if (!isCluster) expect((await script.ended).code, script.stderr).toBe(0);
 		await expect.poll(() => script.stdout + script.stderr).toMatch(USER_SCRIPTS[name]);
+
 		if (!isCluster) return;
 		await until("a node listens", () => script.stdout.includes('"msg":"listening"'));
+
 		// Unlike npm, `node --run` passes no signal on, so the cluster itself is stopped.
 		const pids = descendants(script.pid);
 		signalAll(pids, "SIGTERM");
@@ -159,6 +170,7 @@ test("npm link builds", async () => {
 	mkdirSync(join(prefix, "lib"));
 	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
 	if (!isFullSweep) keepOtherOutputs(clone);
+
 	const env = { npm_config_prefix: prefix };
 	const npm = bed.run(["link", "--offline", "--no-audit"], { program: ["npm"], cwd: clone, env, tied: false });
 	expect((await npm.ended).code, npm.stderr).toBe(0);
@@ -181,6 +193,7 @@ test.for([
 	const clone = copyClone();
 	mkdirSync(dirname(join(clone, file)), { recursive: true });
 	writeFileSync(join(clone, file), 'console.error("under way"); setTimeout(() => {}, 300_000);');
+
 	const npm = await bed.run(["run", "soak"], { program: ["npm"], cwd: clone, tied: false }).printed("under way");
 	const pids = descendants(npm.pid);
 	npm.child.kill("SIGTERM");

@@ -9,11 +9,13 @@ function cloneWithoutAddon({ os = process.platform as string, isUpdated = true }
 	const root = mkdtempSync(join(tmpdir(), "gimps-packages-"));
 	onTestFinished(() => rmSync(root, { recursive: true }));
 	mkdirSync(join(root, "node_modules/tool"), { recursive: true });
+
 	const installed = { "node_modules/tool": { version: "1.0.0", optional: true } };
 	const added = {
 		"": { optionalDependencies: { addon: "1.0.0" } },
 		"node_modules/addon": { version: "1.0.0", optional: true, os: [os] },
 	};
+
 	const lockFile = join(root, "package-lock.json");
 	const record = join(root, "node_modules/.package-lock.json");
 	writeFileSync(lockFile, JSON.stringify({ packages: { ...installed, ...added } }));

@@ -41,6 +41,7 @@ test("runs a cluster with its page", async ({ skip }) => {
 	];
 	const cluster = bed.run([...args, "--nice", "0"], { program, tied: false });
 	await cluster.logged("prime found");
+
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
 	const page = await (await fetch(`${url}/`)).text();
 	const script = /src="([^"]+\.js)"/.exec(page)?.[1];
@@ -92,6 +93,7 @@ test.each(examples.map((code, index) => [index, code.split("\n")[0]]))(
 		const code = examples[index]!.replaceAll(/\b500([12])\b/g, (_, n) => String(first + Number(n) - 1));
 		const file = join(app, `run-${index}.mts`);
 		writeFileSync(file, code);
+
 		const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: bed.folder(), timeout: 200_000 });
 		expect(stdout).toBe(
 			[...code.matchAll(/^console\.log.*; \/\/ (.*)$/gm)].map(([, output]) => `${output}\n`).join(""),
@@ -196,6 +198,7 @@ function install(): string | undefined {
 	const integrity = `sha512-${createHash("sha512")
 		.update(readFileSync(join(app, file)))
 		.digest("base64")}`;
+
 	const used = Object.entries(lock.packages).filter(([name, { dev }]) => name !== "" && dev !== true);
 	const root = { name: "elsewhere", version: "9.9.9", dependencies: { "gimps-node": `file:${file}` } };
 	const packages = {

@@ -67,6 +67,7 @@ async function copyNodeFromCache(file: string): Promise<boolean> {
 	const cache = join(execFileSync("npm", ["config", "get", "cache"], { encoding: "utf8" }).trim(), "_cacache");
 	const integrity = pinnedNodes()[0].integrity[NODE.name];
 	if (!(await cacache.get.hasContent(cache, integrity))) return false;
+
 	await cacache.get.copy.byDigest(cache, integrity, file);
 	return true;
 }

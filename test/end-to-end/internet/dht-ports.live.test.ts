@@ -64,6 +64,7 @@ test.concurrent(
 	async (context) => {
 		const run = await openHost(context, "50000 50003");
 		await run("dht").printed("DHT bootstrap node on");
+
 		const node = run("--join lab --dht-bootstrap 127.0.0.1:49737 --workers 0 --data-dir data");
 		await node.logged("table unreachable");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });

@@ -52,6 +52,7 @@ test.concurrent(
 			bed.node(["--port", String(ports[index]), "--data-dir", folders[index]!, ...range, ...more], {
 				env: FAST_TIMERS,
 			});
+
 		const starts = [
 			start(0, []),
 			start(1, [...joining("mixed"), "--peers", String(ports[0])]),
@@ -67,6 +68,7 @@ test.concurrent(
 			},
 			TIMEOUT_MS,
 		);
+
 		const batchesOf = (index: number): Set<string> => {
 			const reader = new DatabaseReader(join(folders[index]!, `node-${ports[index]}`));
 			try {
@@ -75,6 +77,7 @@ test.concurrent(
 				reader.close();
 			}
 		};
+
 		const written = await until(
 			"all three have written batches",
 			() => {
@@ -83,6 +86,7 @@ test.concurrent(
 			},
 			TIMEOUT_MS,
 		);
+
 		// They continue to sign batches in the meantime.
 		for (const index of [0, 1, 2]) {
 			await until(
@@ -94,6 +98,7 @@ test.concurrent(
 				TIMEOUT_MS,
 			);
 		}
+
 		const fields = ["data", "msg_forwarder", "msg_id", "msg_originator", "msg_type", "ttl"];
 		expect(
 			base.received.filter(({ msg_type }) => msg_type !== "PRIME").map((message) => Object.keys(message).sort()),
@@ -156,8 +161,10 @@ test.concurrent(
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
 		const firstWarning = await until("it warns", async () => (await node.state()).hunt!.warnings[0]);
 		expect(firstWarning).toContain("the DHT is not responding");
+
 		await node.logged("table unreachable", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([firstWarning]);
+
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("looking for others")]);

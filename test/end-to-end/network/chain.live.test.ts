@@ -18,6 +18,7 @@ test("nodes in a chain find each other, and agree on the largest prime and its f
 			await bed.node(["--port", String(port), ...peers, "--workers", "1", "--generate-every", "1", "--throttle", "25"]),
 		);
 	}
+
 	// In the base protocol a node becomes known to others than its neighbours only when it finds a
 	// prime.
 	const [prime, finder] = await until("all agree", async () => {

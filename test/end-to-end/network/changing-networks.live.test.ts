@@ -42,6 +42,7 @@ describe("a teacher and a student", skipFor(skipReason), () => {
 			'require("node:net").createServer().listen(8090, () => console.log("open"))',
 		);
 		await until("the usual port is in use", () => other.stdout.includes("open"));
+
 		const teacher = gimps("teacher", "class", "--data-dir", bed.folder());
 		await until("the first address is printed", () => teacher.stderr.includes("http://10.77.0.1:8091/"));
 		lab.run(`ip -n teacher link add wlan0 type veth peer name air; ip -n teacher link set air up; ip -n teacher link set wlan0 up

@@ -22,9 +22,13 @@ async function status(bed: TestBed, node: RunningNode, ...args: string[]): Promi
 test.concurrent("reports a separate cause for each address", async ({ bed, expect, onTestFinished }) => {
 	const keyFile = join(bed.folder(), "key");
 	writeFileSync(keyFile, formatNetworkKey(randomBytes(32)));
+
 	const mute = createServer((socket) => socket.on("error", () => {}).resume()).listen(0, "127.0.0.1");
-	onTestFinished(() => void mute.close());
+	onTestFinished(() => {
+		mute.close();
+	});
 	await once(mute, "listening");
+
 	const [good, keyed] = await Promise.all([bed.node(), bed.node(["--network-key", keyFile])]);
 	const ports = {
 		refused: await freePorts(),
@@ -39,6 +43,7 @@ test.concurrent("reports a separate cause for each address", async ({ bed, expec
 			.poll(() => addressAt(node, port))
 			.toMatchObject({ source: "configured", state: "failed", cause, last_seen: null });
 	}
+
 	const text = await status(bed, node);
 	for (const port of Object.values(ports)) {
 		const { address, cause, hint } = (await addressAt(node, port))!;
@@ -54,6 +59,7 @@ test.concurrent("connects once a peer with the same id gets another", async ({ b
 	const node = await bed.node(["--id", "7", "--peers", String(twin.port)]);
 	await expect.poll(() => addressAt(node, twin.port)).toMatchObject({ cause: "duplicate-id" });
 	for (const end of [node, twin]) expect((await end.logged("own id met"))["hint"]).toMatch(/--lan.*--id/);
+
 	await twin.end("SIGTERM");
 	await bed.node(["--id", "8", "--port", String(twin.port)]);
 	await node.logged("link opened", { peer: 8 });

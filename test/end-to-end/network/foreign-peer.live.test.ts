@@ -29,6 +29,7 @@ describe("a foreign peer", () => {
 			ttl: 0,
 			data: null,
 		});
+
 		a.send("HELLO", { ttl: 2, data: 99, colour: "blue" });
 		const sent = a.send("PRIME", {
 			msg_id: 41,
@@ -37,6 +38,7 @@ describe("a foreign peer", () => {
 			data: 17,
 			extra: "is not handed on",
 		});
+
 		const copy = {
 			msg_type: "PRIME",
 			msg_id: 41,
@@ -63,8 +65,10 @@ describe("a foreign peer", () => {
 		);
 		http.write("POST /receive HTTP/1.1\r\n\r\n{}");
 		expect((await node.logged("fault", { code: "not-json" }))["hint"]).toMatch(/HTTP.*TCP/);
+
 		silent.socket.end();
 		expect((await node.logged("fault", { code: "no-newline" }))["hint"]).toMatch(/^no newline/);
+
 		const log = (await (await fetch(`${node.url}/message_log`)).json()) as { readonly errors?: unknown };
 		expect(JSON.stringify(log)).toContain('"error":"no-newline"');
 		http.close();
@@ -73,15 +77,19 @@ describe("a foreign peer", () => {
 	test("is not answered while the node is asleep, and appears in the message log", async () => {
 		const peer = await bed.peer(node, 40_003);
 		expect((await node.post("sleep")).status).toBe(200);
+
 		const { awake, msg_id: nextId } = await node.state();
 		expect(awake).toBe(false);
+
 		peer.send("PING");
 		await node.state();
+
 		// Messages from before the sleep may still arrive. They have lower ids.
 		expect(
 			peer.received.filter(({ msg_originator, msg_id }) => msg_originator === node.port && msg_id >= nextId),
 		).toEqual([]);
 		expect((await node.post("wake_up")).status).toBe(200);
+
 		await peer.ping();
 		const entries = (await (await fetch(`${node.url}/message_log`)).json()) as readonly object[];
 		expect(entries).toContainEqual(

@@ -15,6 +15,7 @@ test("a peer that had connected over [::1] and lost its data is reached at that 
 	dialler.child.kill("SIGKILL");
 	await until("the link is lost", async () => (await linkTo(dialler.port)) === undefined);
 	await bed.node(["--host", "::1", "--port", String(dialler.port)]);
+
 	const link = await until("it dials back", () => linkTo(dialler.port));
 	expect(link).toMatchObject({ direction: "dialled", address: `[::1]:${dialler.port}` });
 });

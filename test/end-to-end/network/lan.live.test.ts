@@ -41,6 +41,7 @@ async function openLan({ skip, onTestFinished }: TestContext) {
 			.join(" && ");
 		const cwd = join(folder, home);
 		mkdirSync(cwd, { recursive: true });
+
 		const env = line.startsWith("-") ? { GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" } : {};
 		const shell = ["unshare", "--mount", "--uts", "sh", "-c", `hostname ${host} && ${mounts} && exec "$@"`, "sh"];
 		return bed.run(line.split(" "), { cwd, env, program: [...lab.onNetworkOf(host), ...shell, ...seededProgram()] });
@@ -73,6 +74,7 @@ test.concurrent("five hosts share a search, and stay connected without the first
 	for (const node of nodes) await node.logged("range settled");
 	for (const state of states) await expect.poll(state).toMatchObject({ biggest_prime: 9_941, links: { length: 4 } });
 	await expect.poll(async () => (await states[0]!()).search.journals).toBeGreaterThan(1);
+
 	for (const node of nodes) {
 		const readable = node.stdout
 			.split("\n")
@@ -81,11 +83,13 @@ test.concurrent("five hosts share a search, and stay connected without the first
 		expect(readable).toMatch(/lab\d received PRIME \d+ .*from lab\d/);
 		expect(readable).not.toMatch(/\d{16}/);
 	}
+
 	const seed = await status("lab1");
 	expect(seed).toMatch(/found by lab\d.*Peers +(lab\d\W+){4}/s);
 	expect(seed).not.toMatch(/Not connected|Warning|key /);
 	// No journal has a name.
 	expect((await states[0]!()).members!.slice(1).map(({ name }) => name)).toEqual(["", "", "", ""]);
+
 	lab.cut("lab1");
 	for (const state of states.slice(1)) await expect.poll(state).toMatchObject({ links: { length: 3 } });
 });
@@ -95,6 +99,7 @@ test.concurrent("suggests --lan, and keeps the folder and the key when it is add
 	const { start } = await openLan(context);
 	const [before, node] = await Promise.all([start("lab1", "--port 5001"), start("lab2", COMMAND)]);
 	expect((await node.logged("dial failed"))["hint"]).toContain("--lan");
+
 	await before.end("SIGTERM");
 	const after = await (await start("lab1", COMMAND)).logged("listening");
 	expect(await before.logged("listening")).toMatchObject({ key: after["key"], folder: after["folder"] });
@@ -116,12 +121,15 @@ test.concurrent("advertises the address that reaches its peers, and follows a ne
 		ip -n lab2 link set uplink up && ip -n lab2 link set eth1 up
 		ip -n lab2 route add default dev eth1`);
 	await start("lab1", COMMAND);
+
 	const node = await start("lab2", COMMAND);
 	expect(await node.logged("listening")).toMatchObject({ advertise: "10.78.0.2:5001" });
+
 	const state = stateReader("lab1");
 	const learned = async () =>
 		(await state()).addresses!.filter((each) => each.state === "connected").map(({ address }) => address);
 	await expect.poll(learned).toEqual(["10.77.0.2:5001"]);
+
 	lab.run("ip -n lab2 address flush dev eth0 && ip -n lab2 address add 10.77.0.22/24 dev eth0");
 	await expect.poll(learned).toEqual(["10.77.0.22:5001"]);
 });
@@ -133,11 +141,14 @@ test.concurrent("dead names delay neither a slow name nor the shutdown", async (
 		.run(["-e", NAME_SERVER], { tied: false, program: [...lab.onNetworkOf("lab2"), process.execPath] })
 		.printed("ready");
 	await start("lab1", "--lan --id 1 --http-host 0.0.0.0 --http-allow slow.test");
+
 	const dead = Array.from({ length: 40 }, (_, index) => `dead${index}.test:5001`).join();
 	const node = await start("lab2", `--lan --peers ${dead},slow.test:5001 --http-peers dead.test:8080,slow.test:8080`);
 	await node.logged("link opened", { peer: 1, address: "slow.test:5001" });
+
 	const client = new HttpClient(lab.on("lab2"));
 	await expect.poll(() => client.json("http://127.0.0.1:8080/1/state")).toMatchObject({ id: 1 });
+
 	node.child.kill("SIGTERM");
 	await expect.poll(() => node.child.exitCode).toBe(0);
 });
@@ -148,14 +159,18 @@ test.concurrent("machines with a shared home keep their own folders, in whatever
 	const nodes = await Promise.all(["lab1", "lab2"].map((host) => start(host, COMMAND, "home")));
 	await nodes[0]!.logged("link opened", { peer_label: "lab2" });
 	expect(await status("lab2", "home")).toMatch(/This node +lab2/);
+
 	const refused = run("lab3", `${COMMAND} --data-dir gimps-data`, "home");
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("its own --data-dir");
+
 	const resume = run("lab3", "resume", "home");
 	expect((await resume.ended).code).toBe(0);
 	expect(resume.stderr).toMatch(/this node runs on lab[12], not on this machine/);
+
 	for (const node of nodes) await node.end("SIGTERM");
 	await start("lab3", COMMAND, "home");
+
 	for (const index of [1, 0]) {
 		const again = await start(HOSTS[index]!, COMMAND, "home");
 		expect(await again.logged("listening")).toMatchObject({ key: (await nodes[index]!.logged("listening"))["key"] });
@@ -166,13 +181,16 @@ test.concurrent("a refused start changes nothing, and an open dashboard sees the
 	const { expect } = context;
 	const { folder, run, start } = await openLan(context);
 	await start("lab1", COMMAND, "home");
+
 	const dashboard = run("lab2", "dashboard --http 8080", "home");
 	await expect.poll(() => dashboard.stdout + dashboard.stderr).toContain("not showing node-5001");
+
 	const list = (): string[] => ["", "node-5001"].flatMap((name) => readdirSync(join(folder, "home/gimps-data", name)));
 	const refused = run("lab2", COMMAND, "home");
 	expect((await refused.ended).code).toBe(1);
 	expect(refused.stderr).toContain("port 8080 is in use");
 	expect(list().filter((name) => name.startsWith("host"))).toEqual([]);
+
 	await start("lab2", `${COMMAND} --http 8081`, "home");
 	await expect.poll(() => dashboard.stdout + dashboard.stderr).toMatch(/(?<!not )showing node-5001/);
 });
@@ -182,12 +200,15 @@ test.concurrent("a machine that is renamed while its node runs is not taken for 
 	const { bed, folder, start } = await openLan(context);
 	const node = await start("lab1", "--lan --id 7");
 	const onMachine = ["nsenter", `--target=${node.child.pid}`, "--uts", "--net"];
+
 	// Suspend the node, so that no heartbeat reports the new name.
 	node.child.kill("SIGSTOP");
 	execFileSync(onMachine[0]!, [...onMachine.slice(1), "hostname", "dhcp-17"]);
+
 	const options = { cwd: join(folder, "lab1"), program: [...onMachine, ...seededProgram()] };
 	const second = bed.run("--lan --id 7 --port 5002 --workers 0".split(" "), options);
 	await expect.poll(() => second.child.exitCode).toBe(1);
+
 	node.child.kill("SIGCONT");
 	expect(readdirSync(join(folder, "lab1/gimps-data"))).toEqual(["node-7"]);
 });
@@ -205,6 +226,7 @@ test.concurrent("two clones and their seed all report the copied folder", async 
 	const { folder, start, status } = await openLan(context);
 	await (await start("lab2", "--lan")).end("SIGTERM");
 	cpSync(join(folder, "lab2"), join(folder, "lab3"), { recursive: true });
+
 	const nodes = await Promise.all(HOSTS.slice(0, 3).map((host) => start(host, `${COMMAND} --ping-every 0.5`)));
 	for (const node of nodes) await node.logged("clone found");
 	expect(await status("lab1")).toContain("the nodes at 10.77.0.2 and 10.77.0.3 have the same key");

@@ -44,6 +44,7 @@ test(
 		const port = await freePorts(4);
 		const dht = bed.run(["dht", "--port", String(port)], { program: withoutNetlink });
 		await dht.printed("DHT bootstrap node on");
+
 		const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
 		const [node, other] = await Promise.all([bed.node(joining, { program: withoutNetlink }), bed.node(joining)]);
 		await node.logged("link opened");

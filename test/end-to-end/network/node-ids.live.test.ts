@@ -17,6 +17,7 @@ test("nodes whose ids are not their ports find each other, also if one of them i
 	]);
 	const isLinked = (): Promise<boolean> => second.state().then(({ links }) => links.some(({ peer }) => peer === 3));
 	await until("the second and the third are linked", isLinked);
+
 	await third.end("SIGKILL");
 	await until("the link is lost", async () => !(await isLinked()));
 	await bed.node(args);

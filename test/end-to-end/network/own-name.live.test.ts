@@ -50,8 +50,10 @@ describe("on a machine whose name is a loopback address", skipFor(skipReason), (
 	test("a node with --dht-bootstrap NAME is found by the others", async () => {
 		const dht = run("lab1", "dht");
 		await expect.poll(() => dht.stderr).toContain("DHT bootstrap node");
+
 		const first = run("lab1", "--join club --dht-bootstrap lab1:49737");
 		await first.logged("table reached");
+
 		// A quiet node accepts no connections, so it has to reach the first one.
 		const second = run("lab2", "--join club --dht-bootstrap lab1:49737 --quiet");
 		expect(await second.logged("peer joined")).toMatchObject({ peer: (await first.logged("listening"))["node"] });

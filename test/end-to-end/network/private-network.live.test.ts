@@ -22,6 +22,7 @@ test("nodes with the key find each other; for others both ends log one line, and
 	const folder = bed.folder();
 	const [ours, theirs] = [newKey(folder, "ours.key"), newKey(folder, "theirs.key")];
 	expect(statSync(ours).mode & 0o777).toBe(0o600);
+
 	const first = await bed.node(["--network-key", ours]);
 	const second = await bed.node(["--network-key", ours, "--peers", String(first.port)]);
 	const other = await bed.node(["--network-key", theirs, "--peers", String(first.port)]);
@@ -31,6 +32,7 @@ test("nodes with the key find each other; for others both ends log one line, and
 	);
 	await other.logged("dial failed", { reason: "another network key" });
 	await first.logged("not of this network", { host: "127.0.0.1", reason: "another network key" });
+
 	const plain = await PlainPeer.dial(first.port, 7_000);
 	plain.send("PING");
 	await until("the peer without a key is disconnected", () => plain.isClosed);
@@ -56,6 +58,7 @@ test("an invalid key file, and an existing file for a new key, are refused in on
 	const again = bed.run(["key", file]);
 	expect(await again.ended).toMatchObject({ code: 1 });
 	expect(again.stderr).toBe(`gimps-node: ${file} already exists: choose another name\n`);
+
 	const missing = bed.run(["run", "--network-key", join(folder, "none.key")]);
 	expect(await missing.ended).toMatchObject({ code: 2 });
 	expect(missing.stderr).toMatch(

@@ -97,6 +97,7 @@ test.concurrent("a plain peer that is evicted receives nothing but JSON", async 
 	// A PONG that arrives as the node closes the socket causes a TCP reset, which may discard the notice.
 	plain.answers = false;
 	await plain.ping();
+
 	let text = "";
 	plain.socket.on("data", (bytes) => (text += String(bytes)));
 	await peerOf(bed, seed);
@@ -131,7 +132,9 @@ test.concurrent("a restart keeps the times of primes, and forgets a visitor", as
 	await bed.peer(first, await freePorts());
 	await first.end("SIGTERM");
 	expect(stored().peers).toEqual([]);
+
 	const stoppedAt = Date.now() / 1_000;
+
 	// Releases up to 1.9.0 stored no time.
 	edit("UPDATE primes SET message = json_remove(message, '$.acceptedAt') WHERE exponent = 3");
 	const second = await start();

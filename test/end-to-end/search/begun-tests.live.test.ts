@@ -18,6 +18,7 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 	const [port, folder] = [await freePorts(), bed.folder()];
 	// A prime, so that no factor ends the test. It takes several seconds at least.
 	const exponent = 216_091;
+
 	const start = (from: number, to: number) =>
 		bed.node(
 			[
@@ -36,6 +37,7 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 				...STEADY_SEARCH,
 			].map(String),
 		);
+
 	const save = join(folder, `node-${port}`, "tests", `M${exponent}-ll.save`);
 	const first = await start(exponent, exponent);
 	await until("the test has begun", async () =>
@@ -43,6 +45,7 @@ test("a save on the disk is continued, even if the database knows nothing of it"
 	);
 	await first.end("SIGTERM");
 	expect(existsSync(save)).toBe(true);
+
 	for (const name of ["ledger.sqlite", "identity.pem"]) rmSync(join(folder, `node-${port}`, name));
 	const second = await start(200_000, 300_000);
 	const [testing] = await until("a test is running", async () => {
@@ -71,11 +74,14 @@ test("a prime with a proof is announced after its first run, and its second run 
 	].map(String);
 	const first = await bed.node([...args, ...STEADY_SEARCH]);
 	await first.logged("prime proved", { exponent });
+
 	await first.end("SIGTERM");
 	await first.logged("prime found", { exponent });
 	expect(existsSync(join(folder, `node-${port}`, "proofs", "primes", `M${exponent}.proof`))).toBe(true);
+
 	const second = await bed.node([...args, "--exit-when-done"]);
 	expect((await second.ended).code).toBe(0);
+
 	const lines = [...first.log, ...second.log].map(({ msg }) => msg);
 	expect(lines.filter((msg) => /^(prime found|second run agrees)$/.test(msg))).toEqual([
 		"prime found",
@@ -130,11 +136,13 @@ async function provokeMistake(earlierMistakes: number) {
 	const folder = bed.folder();
 	cpSync(template, folder, { recursive: true });
 	if (earlierMistakes > 0) await addMistakes(join(folder, `node-${port}`), earlierMistakes);
+
 	const faulty = await search(port, folder, 10_100, 10_600);
 	const others = await Promise.all([1, 2].map((i) => search(port + i, folder, 10_100, 10_600, `--peers=${port}`)));
 	const { key } = await faulty.logged("listening");
 	const mistake = await faulty.logged("own mistake", { exponent: MISTAKEN });
 	expect(mistake).toMatchObject({ level: "error", key, hint: expect.stringContaining("torture") });
+
 	return { faulty, others, key };
 }
 

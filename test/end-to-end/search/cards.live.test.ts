@@ -28,11 +28,13 @@ async function passSelfTest() {
 	const standIn = new StandIn("PrMers", sharedBed.folder());
 	const [template, config] = [sharedBed.folder(), join(sharedBed.folder(), "config.json")];
 	writeFileSync(config, JSON.stringify({ program: [`${standIn.path} -d 1`] }));
+
 	const options = ["--port", `${await freePorts()}`, "--config", config];
 	const first = await bed.node([...options, "--data-dir", template, "--from", "3217", "--to", "3217"]);
 	await until("it has found the prime", async () => (await first.state()).biggest_prime === 3_217);
 	await first.end("SIGTERM");
 	expect(standIn.events).toEqual(["began 9689"]);
+
 	return { standIn, template, options };
 }
 
@@ -42,11 +44,13 @@ async function prepare() {
 	const dataDir = bed.folder();
 	cpSync(template, dataDir, { recursive: true });
 	standIn.reset();
+
 	const command = async (...args: string[]): Promise<string> => {
 		const started = bed.run([...args, "--data-dir", dataDir]);
 		expect((await started.ended).code, started.stderr).toBe(0);
 		return args[0] === "resume" ? started.stderr : started.stdout;
 	};
+
 	const start = (args = RANGE) => bed.node([...options, "--data-dir", dataDir, ...args], { env: FAST_TIMERS });
 	return { standIn, dataDir, command, start };
 }
@@ -98,9 +102,11 @@ it("a test survives a pause and two kills, and is exported in the program's name
 it("wrong proofs are not published, and the node says why it pauses the program", async () => {
 	const { standIn, command, start } = await prepare();
 	standIn.setFault("wrong proof");
+
 	const node = await start();
 	expect((await node.logged("program paused"))["reason"]).toContain("PrMers left a wrong proof");
 	expect((await node.state()).hunt!.warnings).toContainEqual(expect.stringContaining("PrMers is paused"));
+
 	await node.end("SIGTERM");
 	expect(await command("results")).not.toContain(`${PRIME}`);
 });
@@ -108,6 +114,7 @@ it("wrong proofs are not published, and the node says why it pauses the program"
 it("names a test at which the program crashes, and how to drop it", async () => {
 	const { standIn, start } = await prepare();
 	standIn.setFault("crash");
+
 	const node = await start();
 	const warning = new RegExp(`^M${PRIME} is on hold after .*gimps-node drop ${PRIME}`, "m");
 	await until("it warns", async () => warning.test((await node.state()).hunt!.warnings.join("\n")));
@@ -163,6 +170,7 @@ it("an invitation cannot name a program", async () => {
 it("a failed self-test of one of a member's programs ends the start with the program's last lines", async () => {
 	const [good, bad] = [new StandIn("PrMers", bed.folder()), new StandIn("PRPLL", bed.folder())];
 	bad.setFault("no device");
+
 	const programs = ["--program", good.path, "--program", `${bad.path} -use A,B`];
 	const node = joinWith({}, ["--port", `${await freePorts()}`, ...programs]);
 	expect((await node.ended).code).toBe(1);

@@ -47,24 +47,29 @@ test("a proof that another node has checked counts as a second test, and both no
 	const folder = bed.folder();
 	const one = start(folder, port, []);
 	await one.logged("range settled");
+
 	const two = start(folder, port + 1, ["--peers", String(port)]);
 	// --exit-when-done would give up on the checks after a fixed time, which a busy machine exceeds.
 	await two.logged("range settled");
 	await expect.poll(() => uncheckedIn(join(folder, `node-${port}`)), { timeout: 200_000 }).toEqual([]);
+
 	for (const node of [two, one]) {
 		expect((await node.end("SIGTERM")).code).toBe(0);
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
+
 	const { out } = await runGimpsNode(["results", "--data-dir", folder, "--port", String(port)], { dataDir: folder });
 	const results = out
 		.trimEnd()
 		.split("\n")
 		.map((line) => JSON.parse(line) as Record<string, unknown>);
+
 	// One node may find a factor while the other runs a test. Then the exponent needs no proof.
 	const factored = new Set(results.flatMap(({ status, exponent }) => (status === "F" ? [exponent] : [])));
 	const proved = results.filter(({ worktype, exponent }) => worktype === "PRP-3" && !factored.has(exponent));
 	const exponents = new Set(proved.map(({ exponent }) => exponent));
 	expect(exponents.size).toBeGreaterThan(5);
+
 	// Each exponent was tested by one node and checked by the other, which may have started a test
 	// itself before the first signed batch arrived.
 	for (const exponent of exponents) {
@@ -72,8 +77,10 @@ test("a proof that another node has checked counts as a second test, and both no
 		expect(new Set(ofExponent.map(({ key }) => key)).size, String(exponent)).toBe(2);
 		expect(new Set(ofExponent.map(({ res64 }) => res64)).size, String(exponent)).toBe(1);
 	}
+
 	const checked = proved.filter(({ verified }) => verified === true);
 	expect(checked.length).toBeGreaterThan(exponents.size / 2);
+
 	const tested = results.filter(({ worktype, verified }) => worktype === "PRP-3" && verified !== true);
 	const testedTwice = tested.length - exponents.size;
 	for (const node of [port, port + 1]) {

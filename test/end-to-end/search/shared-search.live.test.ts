@@ -88,17 +88,21 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 		{ code: 0, signal: null },
 		{ code: 0, signal: null },
 	]);
+
 	for (const node of [one, two]) {
 		await node.logged("range settled", { from: 9_000, to: 13_000 });
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
 	expect(group.exponents(0)).toEqual(group.exponents(1));
+
 	const records = group.records(0);
 	const tested = records.filter((record) => record.kind !== "factor");
 	const primes = new Set(tested.filter(({ res64 }) => /^0+$/.test(res64)).map(({ exponent }) => exponent));
 	expect([...primes].sort((a, b) => a - b)).toEqual([9_689, 9_941, 11_213]);
+
 	const authors = new Set(group.batches(0).map(({ key }) => key));
 	expect(authors.size).toBe(2);
+
 	const vectors = JSON.parse(readFileSync(new URL("../../engine/vectors/residues.json", import.meta.url), "utf8")) as {
 		readonly wholeLucasLehmer: Vector[];
 	};
@@ -115,10 +119,12 @@ test.concurrent("a restarted node knows its largest prime, and ends at once if i
 	await first.logged("range settled");
 	await first.logged("prime found", { exponent: 9_941 });
 	await first.end("SIGTERM");
+
 	const again = await group.start(0).listening();
 	const { biggest_prime, discoveries } = await again.state();
 	expect(biggest_prime).toBe(9_941);
 	expect(discoveries.map(({ exponent }) => exponent)).toContain(9_941);
+
 	await again.end("SIGTERM");
 	const ending = group.start(0, ["--exit-when-done"]);
 	expect(await ending.ended).toEqual({ code: 0, signal: null });
@@ -132,6 +138,7 @@ test.concurrent("a second process reports which process uses the folder", async 
 	expect(await second.ended).toMatchObject({ code: 1 });
 	expect(second.stderr.trim().split("\n")).toHaveLength(1);
 	expect(second.stderr).toContain(String(first.pid));
+
 	// Its search has no end, and would compute for as long as the other tests run.
 	await first.end("SIGTERM");
 });
@@ -146,9 +153,11 @@ test.concurrent(
 		// The folder contains a key and a signed batch when it is copied.
 		const original = group.start(1, endless);
 		const key = (await original.logged("listening"))["key"];
+
 		await until("a batch is written", () => group.batches(1).length > 0);
 		await original.end("SIGTERM");
 		cpSync(join(group.folder, `node-${first + 1}`), join(group.folder, `node-${first + 2}`), { recursive: true });
+
 		// Each node signs a batch while the other is not running.
 		const before = group.batches(1).length;
 		for (const index of [1, 2]) {
@@ -156,6 +165,7 @@ test.concurrent(
 			await until("it signs another batch", () => group.batches(index).length > before);
 			await alone.end("SIGKILL");
 		}
+
 		// The range has no results yet. Otherwise a node could end before it finds the other.
 		const nodes = [0, 1, 2].map((index) =>
 			group.start(index, ["--from", "30000", "--to", "30100", "--throttle", "8", "--exit-when-done"]),
@@ -168,9 +178,11 @@ test.concurrent(
 			});
 			expect(keys[0]).toBe(key);
 			expect(keys[1]).not.toBe(key);
+
 			const reports = node.log.filter(({ ledger }) => String(ledger).includes(String(key)));
 			expect(reports).toHaveLength(1);
 		}
+
 		for (const node of nodes) {
 			expect(await node.ended).toEqual({ code: 0, signal: null });
 			await node.logged("range settled", { from: 30_000, to: 30_100 });

@@ -83,8 +83,10 @@ describe("a take-over", { ...skipFor(skipReason), tags: "long" }, () => {
 		const folder = join(hunt, kind === "save" ? TESTS : RESIDUES);
 		const names = readdirSync(folder).filter((name) => name.endsWith(kind === "save" ? "prp.save" : ".residue"));
 		truncateSync(join(folder, names[0]!), 0);
+
 		const heir = await startJob(hunt, 2).listening();
 		expect(await command(hunt, TAKE_OVER)).toContain("resumes at");
+
 		await command(hunt, "resume");
 		await finish(heir);
 		expect(await exportedResult(hunt)).toMatchObject({ res64: expected.res64, proof: expected.proof });

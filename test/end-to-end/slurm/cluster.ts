@@ -30,9 +30,11 @@ export class SlurmCluster {
 	static async start(folder: string): Promise<SlurmCluster> {
 		const cluster = new SlurmCluster(folder, await NetworkLab.open(["login", ...COMPUTE_HOSTS], join(folder, "hosts")));
 		cluster.#install();
+
 		const munge = `--key-file=${folder}/munge.key --seed-file=/run/munge/seed --log-file=/run/munge/log`;
 		cluster.#startDaemon("login", `munged --force ${munge}; slurmctld -D`);
 		for (const host of COMPUTE_HOSTS) cluster.boot(host);
+
 		const idleHosts = "sinfo --noheader --partition=owner --states=idle --responding --format=%D";
 		await cluster.run(`timeout 100 sh -c 'until [ "$(${idleHosts})" = 3 ]; do sleep 1; done'`);
 		return cluster;
@@ -107,10 +109,12 @@ export class SlurmCluster {
 		chownSync(this.home, USER_ID, USER_ID);
 		writeFileSync(join(folder, "munge.key"), randomBytes(128), { mode: 0o600 });
 		writeFileSync(join(folder, "slurm.conf"), configuration(folder));
+
 		// Otherwise slurmd looks for the machine's cgroups, which the lab does not mount.
 		writeFileSync(join(folder, "cgroup.conf"), "CgroupPlugin=cgroup/v1\n");
 		writeFileSync(join(folder, "bin/node"), "");
 		symlinkSync("../gimps-node/bin/gimps-node.js", join(folder, "bin/gimps-node"));
+
 		const accounts = {
 			passwd: `hunter:x:${USER_ID}:${USER_ID}::${this.home}:/bin/bash`,
 			group: `hunter:x:${USER_ID}:`,
@@ -119,6 +123,7 @@ export class SlurmCluster {
 			writeFileSync(join(folder, name), `${readFileSync(`/etc/${name}`, "utf8")}${line}\n`);
 			this.#lab.run(`mount --bind ${folder}/${name} /etc/${name}`);
 		}
+
 		this.#lab.run(`mkdir /run/munge ${COMPUTE_HOSTS.map((host) => `/run/slurmd-${host}`).join(" ")}
 			mount --bind ${process.execPath} ${folder}/bin/node
 			mount --bind ${ROOT} ${folder}/gimps-node`);

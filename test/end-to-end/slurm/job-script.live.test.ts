@@ -130,6 +130,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 	test("ends for good when the range is done, or when the program fails", async ({ bed }) => {
 		const { submit, invite, requeued } = openCluster(bed);
 		invite(9_689);
+
 		const job = submit(["join", "club.txt"]);
 		expect((await job.ended).code).toBe(0);
 		expect(job.log.map(({ msg }) => msg)).toContain("range settled");
@@ -168,10 +169,12 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		setQueue(3, 4);
 		expect(await command("pause")).toMatch(/^0 work-3: job 3 is in the queue.*\nwork-4: job 4 is in the queue.*\n$/);
 		expect(await command("status")).toMatch(/^0 folder +work-3: job 3 is in the queue; paused/);
+
 		for (const index of [3, 4]) writeFileSync(join(folder, `work-${index}/worktodo.txt`), "Test=607\n");
 		const late = submit(["work"], { SLURM_ARRAY_TASK_ID: "4" });
 		await until("it pauses", () => late.stderr.includes("paused and saved"));
 		await command("resume");
+
 		for (const job of [late, submit(["work"])]) {
 			await job.ended;
 			expect(job.stdout).toContain('"exponent":607');
@@ -181,6 +184,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 	test("pause and leave reach an array of which no job has started, or say that they do not", async ({ bed }) => {
 		const { folder, install, submit, invite, command } = openCluster(bed);
 		invite(9_689);
+
 		const queue = [
 			`70|3|${folder}\t${SCRIPT} join club.txt`,
 			`71|4|${folder}\t${SCRIPT} work`,
@@ -193,6 +197,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		);
 		expect(await command("resume --node 3")).toContain("the next time it starts, it continues");
 		expect(await command("leave --node 3")).toMatch(/^0 node-3: job 3 is in the queue/);
+
 		await submit(["join", "club.txt"]).logged("node left");
 		const work = submit(["work"], { SLURM_ARRAY_TASK_ID: "4" });
 		await until("it pauses", () => work.stderr.includes("paus"));
@@ -210,6 +215,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		const { folder, install, submit } = openCluster(bed);
 		rmSync(join(folder, "bin/scontrol"));
 		for (const name of ["bash", "date", "hostname"]) install(name, `exec /bin/${name} "$@"`);
+
 		const job = submit(["join", "--help"], { PATH: join(folder, "bin") });
 		await job.ended;
 		expect(job.stderr).toContain("scontrol is not on the PATH");
@@ -220,6 +226,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		// The heir finishes this test, so the prime is a small one.
 		const exponent = 86_243;
 		invite(exponent);
+
 		const args = ["join", "club.txt", "--prove-above", "0", "--nice", "0"];
 		const first = submit([...args, "--throttle", "10"]);
 		const residues = join(folder, `gimps-data/node-3/tests/M${exponent}-prp-residues`);
@@ -227,12 +234,15 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		await first.end("SIGUSR1");
 		setQueue(3, 4);
 		await command("pause --node 4");
+
 		const heir = submit(args, { SLURM_ARRAY_TASK_ID: "4" });
 		await until("it takes commands", () => existsSync(join(folder, "gimps-data/node-4/control")));
 		expect(await command("drop node-3 --take-over")).toMatch(/^1 .*job 3 is in the queue/);
+
 		setQueue(4);
 		expect(await command("drop node-3 --take-over")).toContain(`M${exponent} resumes at`);
 		expect(await savedShare("gimps-data/node-4")).toBe(await savedShare("gimps-data/node-3"));
+
 		await command("resume");
 		await until("the prime has its proof", () =>
 			existsSync(join(folder, `gimps-data/node-4/proofs/primes/M${exponent}.proof`)),
@@ -246,9 +256,11 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		const { submit, invite, command, setQueue } = openCluster(bed);
 		invite(9_689);
 		await submit(["join", "club.txt"]).ended;
+
 		const member = await submit(["join", "club.txt", "--workers=0", "--http", "0"]).listening();
 		await member.logged("range settled");
 		expect(await command("status --node 3")).toContain("relaying");
+
 		await member.end("SIGUSR1");
 		setQueue(3);
 		expect(await command("leave")).toMatch(/^0 node-3: job 3 is in the queue/);

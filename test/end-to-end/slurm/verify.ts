@@ -79,6 +79,7 @@ async function hunt(): Promise<void> {
 	assert.equal(startsOf(cancelled), 2, "the cancelled job has come back");
 	for (const job of remaining) {
 		assert.doesNotMatch(textOf(job), /starts from the beginning|its proof failed|is refused|will be ignored/);
+
 		const starts = lines(job, "listening");
 		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
 		const hosts = new Set(hostsOf(job));
@@ -96,6 +97,7 @@ async function pauseAcrossTimeLimit(array: string): Promise<void> {
 	await expectRestart(JOBS, "their time limit", async () => {
 		await slurm.update("PartitionName=idle State=DOWN Hidden=YES");
 		await slurm.update(`JobId=${array} TimeLimit=2`);
+
 		const pending = "squeue --all --noheader --array --states=PD | wc -l";
 		await step("all jobs wait in the queue", async () => Number(await slurm.run(pending)) === JOBS.length);
 		assert.doesNotMatch(
@@ -103,6 +105,7 @@ async function pauseAcrossTimeLimit(array: string): Promise<void> {
 			/take-over|No job will|Nothing is working/,
 		);
 		assert.match(await type(`gimps-node resume --node ${resumed}`), /is in the queue/);
+
 		await slurm.update(`JobId=${array} TimeLimit=${TIME_LIMIT_MINUTES}`);
 		await slurm.update("PartitionName=idle State=UP Hidden=NO");
 	});
@@ -116,16 +119,21 @@ async function cancelAndTakeOver(array: string): Promise<number> {
 	const cancelled = JOBS.findLast((job) => halfDoneTests(job).length > 0)!;
 	const exponent = Number(halfDoneTests(cancelled)[0]);
 	await type(`scancel ${array}_${cancelled}`);
+
 	const queue = "squeue --noheader --array --format=%K";
 	await step("that job has ended", async () => !(await slurm.run(queue)).includes(String(cancelled)));
 	assert.match(await type("gimps-node status"), new RegExp(`No job will continue .*M${exponent}`));
+
 	const answer = await type(`gimps-node drop job-${cancelled} --take-over`);
 	assert(answer.includes(`M${exponent} resumes at`));
+
 	const heirs = JOBS.filter((job) => lines(job, "test taken over").length > 0);
 	assert.equal(heirs.length, 1);
+
 	const shareOf = async (job: number): Promise<number> =>
 		(await savedShares(join(testsFolder(job), ".."))).get(exponent)!;
 	assert((await shareOf(heirs[0]!)) >= (await shareOf(cancelled)), "the last save was not taken over");
+
 	return cancelled;
 }
 
@@ -170,18 +178,22 @@ function checkStops(): void {
 			const continued = exponentsIn(runs[index + 1] ?? "", "proof planned");
 			const givenUp = exponentsIn(run, "test given up");
 			const exponent = exponentsIn(run, "proof planned").find((each) => !givenUp.includes(each));
+
 			// A paused job has saved before the signal.
 			const isPaused = /"msg":"[^"]*paused"(?![^]*resumed")/.test(run);
 			if (isPaused || Number.isNaN(signalledAt) || !continued.includes(exponent)) continue;
+
 			// Slurm may signal the compute process a moment before the script reads its clock.
 			const times = [...(saveTimes.get(`${job} ${Number(exponent)}`) ?? [])];
 			// A test that is still being factored may have no such save yet.
 			if (!times.some((time) => time <= stoppedAt)) continue;
+
 			const isSaved = times.some((time) => time > signalledAt - 500 && time <= stoppedAt);
 			assert(isSaved, `job ${job} did not save M${Number(exponent)} at ${new Date(signalledAt).toISOString()}`);
 			count++;
 		}
 	}
+
 	assert(count > 0);
 	console.log(`each of ${count} orderly stops has saved its test after the signal`);
 }
@@ -191,6 +203,7 @@ async function checkExport(): Promise<void> {
 	const results = linesOfJson(readFileSync(join(slurm.home, "for-gimps/results.json.txt"), "utf8"));
 	const exported = results.map(({ exponent }) => Number(exponent)).toSorted((a, b) => a - b);
 	assert.deepEqual(exported, EXPONENTS);
+
 	const tests = results.filter(({ worktype }) => String(worktype).startsWith("PRP"));
 	const proofs = readdirSync(join(slurm.home, "for-gimps/proof"));
 	assert.equal(proofs.length, tests.length);
@@ -198,6 +211,7 @@ async function checkExport(): Promise<void> {
 		results.every(({ status, proof }) => status === "F" || proof !== undefined),
 		"a test has no proof",
 	);
+
 	for (const proof of proofs) await slurm.run(`gimps-node verify for-gimps/proof/${proof} --nice 0 --data-dir checks`);
 	console.log(`one export has all ${EXPONENTS.length} exponents: ${tests.length} with valid proofs, and factors`);
 }

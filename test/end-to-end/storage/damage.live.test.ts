@@ -76,14 +76,18 @@ test.concurrent(
 		const search = ["--workers", "1", "--nice", "0", "--from", "20000", "--to", "20100", "--exit-when-done"];
 		const options = ["--port", String(port), "--data-dir", folder, ...search];
 		expect(await bed.run(options, { env: FAST_TIMERS }).ended).toMatchObject({ code: 0 });
+
 		const [first] = readdirSync(own).filter((name) => name.startsWith("identity.pem"));
 		const keyFile = readFileSync(join(own, first!), "utf8");
 		for (const name of readdirSync(own).filter((each) => each.startsWith("ledger.sqlite"))) rmSync(join(own, name));
+
 		const again = bed.run(options, { env: FAST_TIMERS });
 		expect(await again.ended).toMatchObject({ code: 0 });
+
 		const [before, after] = again.log.filter(({ msg }) => msg === "listening").map(({ key }) => String(key));
 		expect(after).not.toBe(before);
 		expect(storedBatches(own, after!)).not.toEqual([]);
+
 		const oldKeyFile = readdirSync(own).find((name) => name.startsWith("identity.pem.given-up-"));
 		expect(readFileSync(join(own, oldKeyFile!), "utf8")).toBe(keyFile);
 	},

@@ -74,17 +74,22 @@ describe("a disk", skipFor(skipReason), () => {
 			() => node.log.some(({ msg }) => msg === "cannot keep"),
 			TIMEOUT_MS,
 		);
+
 		const before = await tests(node);
 		await until("the search continues", async () => (await tests(node)) > before + 20, TIMEOUT_MS);
 		await expectStored(node);
+
 		const received = await published();
 		const warnings = async (): Promise<string> => (await node.state()).hunt!.warnings.join("\n");
 		expect(await warnings()).toMatch(/Results cannot be stored.*full/);
+
 		disk.empty();
 		await node.logged("keeping again", { lost: 0 });
 		expect(await warnings()).not.toContain("Results cannot be stored");
+
 		await until("the withheld results are published", async () => (await published()) > received, TIMEOUT_MS);
 		await expectStored(node);
+
 		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");
 		expect(lines).toEqual([expect.objectContaining({ msg: "cannot keep", reason: expect.stringContaining("full") })]);
 	});
@@ -100,6 +105,7 @@ describe("a disk", skipFor(skipReason), () => {
 		await sleep(3_000);
 		disk.empty();
 		expect(await node.ended).toEqual({ code: 0, signal: null });
+
 		await node.logged("keeping again");
 		disk.copyTo(join(folder, "copy"));
 		expect(batchesIn(join(folder, "copy", `node-${port + 1}`))).not.toHaveLength(0);
@@ -109,6 +115,7 @@ describe("a disk", skipFor(skipReason), () => {
 		const node = await start();
 		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.setReadOnly();
+
 		const received = await published();
 		await until("another batch is published", async () => (await published()) > received, TIMEOUT_MS);
 		disk.setWritable();
@@ -120,6 +127,7 @@ describe("a disk", skipFor(skipReason), () => {
 		const node = await start();
 		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.remove(join(`node-${port + 1}`, "ledger.sqlite"));
+
 		const line = await until(
 			"it reports that it cannot store results",
 			() => node.log.find(({ msg }) => msg === "cannot keep"),
@@ -128,6 +136,7 @@ describe("a disk", skipFor(skipReason), () => {
 		expect(line["reason"]).toContain("start it again");
 		expect(await node.ended).toMatchObject({ code: 1 });
 		expect(node.stderr).toMatch(/^gimps-node: .*ledger.sqlite was deleted.*start it again\n$/);
+
 		const received = await published();
 		const again = await start();
 		await until(
@@ -136,6 +145,7 @@ describe("a disk", skipFor(skipReason), () => {
 			TIMEOUT_MS,
 		);
 		await until("it publishes another batch", async () => (await published()) > received, TIMEOUT_MS);
+
 		for (const each of [witness, again]) {
 			expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
 		}

@@ -28,26 +28,32 @@ test("a node that is killed again and again keeps its identity and everything th
 	const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0"];
 	const witness = await bed.run(["--port", String(port), ...common, "--workers", "0", "--http", "0"]).listening();
 	const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
+
 	const start = async (): Promise<ReturnType<TestBed["run"]>> =>
 		bed
 			.run(["--port", String(port + 1), "--peers", String(port), ...common, "--workers", "1", ...STEADY_SEARCH])
 			.listening();
+
 	let victim = await start();
 	const key = String((await victim.logged("listening"))["key"]);
 	for (let kill = 0; kill < KILLS; kill++) {
 		// It is killed alternately at any time, and about when a batch is signed.
-		if (kill % 2 === 1) await sleep(Math.random() * MAX_LIFETIME_MS);
-		else {
+		if (kill % 2 === 1) {
+			await sleep(Math.random() * MAX_LIFETIME_MS);
+		} else {
 			const written = storedBatches(victimFolder, key).length;
 			await until("a batch is written", () => storedBatches(victimFolder, key).length > written);
 			await sleep(Math.random() * AFTER_BATCH_MS);
 		}
+
 		await victim.end("SIGKILL");
 		const announced = storedBatches(witnessFolder, key);
 		expect(storedBatches(victimFolder, key)).toEqual(expect.arrayContaining(announced));
+
 		victim = await start();
 		expect((await victim.logged("listening"))["key"]).toBe(key);
 	}
+
 	const before = storedBatches(victimFolder, key).length;
 	const own = await until("it signs another batch", () => {
 		const batches = storedBatches(victimFolder, key);
@@ -55,6 +61,7 @@ test("a node that is killed again and again keeps its identity and everything th
 	});
 	await until("the witness has all its batches", () => storedBatches(witnessFolder, key).length >= own.length);
 	expect(storedBatches(witnessFolder, key).slice(0, own.length)).toEqual(own);
+
 	for (const node of [witness, victim]) {
 		expect(node.log.filter(({ level, msg }) => level === "error" || msg === "key forked")).toEqual([]);
 	}

@@ -32,6 +32,7 @@ describe("a node", skipFor(skipReason), () => {
 		chownSync(folder, USER, USER);
 		chmodSync(folder, 0o755);
 		await bed.node(["--data-dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
+
 		const run = async (user: number, command: string): Promise<string> => {
 			const asUser = AS_USER.map((word) => word.replace(`${USER}`, `${user}`));
 			const program = ["sh", "-c", 'umask 077; exec "$@"', "sh", ...asUser, process.execPath, CLI] as const;
@@ -40,6 +41,7 @@ describe("a node", skipFor(skipReason), () => {
 		};
 		expect(await run(USER, "pause")).toMatch(/^0 the node has paused/);
 		expect(await run(USER + 1, "resume")).toMatch(/^1 .*belongs to another user/);
+
 		chmodSync(folder, 0o700);
 		expect(await run(USER + 1, "status")).toMatch(/^1 .*belongs to another user/);
 		expect(await run(0, "resume")).toBe("0 the node continues\n");
@@ -73,8 +75,10 @@ describe("a node", skipFor(skipReason), () => {
 		const folder = bed.folder();
 		chownSync(folder, USER, USER);
 		chmodSync(folder, 0o755);
+
 		const args = ["--data-dir", folder, "--workers", "1", "--from", "4253", "--to", "4253", "--nice", "0"];
 		await bed.node(args, { tied: false, program: [...AS_USER, process.execPath, CLI] });
+
 		const results = async (...more: string[]): Promise<string> => {
 			// The database is read in place, so no temporary folder is needed.
 			const asOther = ["env", `TMPDIR=${join(folder, "missing")}`, ...AS_USER.with(2, `${USER + 1}`)] as const;
@@ -91,14 +95,17 @@ describe("a node", skipFor(skipReason), () => {
 	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
 		const [port, folder] = [await freePorts(), bed.folder()];
 		const home = join(folder, `node-${port}`);
+
 		const run = (): ReturnType<TestBed["run"]> =>
 			bed.run(["--port", `${port}`, "--data-dir", folder, "--workers", "0"], {
 				tied: false,
 				program: [...AS_USER, process.execPath, CLI],
 			});
+
 		chownSync(folder, USER, USER);
 		await (await run().listening()).end("SIGTERM");
 		const files = readdirSync(home);
+
 		for (const [name, mode, normal] of [
 			["identity.pem", 0o000, 0o600],
 			["ledger.sqlite", 0o000, 0o644],
@@ -106,11 +113,13 @@ describe("a node", skipFor(skipReason), () => {
 		] as const) {
 			const path = join(home, name);
 			chmodSync(path, mode);
+
 			const refused = run();
 			expect(await refused.ended).toMatchObject({ code: 1 });
 			expect(refused.stderr.trim().split("\n")).toEqual([expect.stringContaining(path)]);
 			chmodSync(path, normal);
 		}
+
 		const again = await run().listening();
 		expect(again.log.filter(({ level }) => level === "error")).toEqual([]);
 		expect(readdirSync(home)).toEqual(expect.arrayContaining(files));
@@ -129,6 +138,7 @@ test.each([
 		if (owned === "gimps-data") mkdirSync(join(folder, owned));
 		else writeFileSync(join(folder, owned), "{}\n");
 		for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
+
 		const work = bed.run(["work", "--exit-when-done", "--dir", folder], {
 			tied: false,
 			program: [...AS_USER, process.execPath, CLI],
@@ -144,9 +154,11 @@ test("results names the folder of a job that it may not read", async ({ skip }) 
 	skip(skipReason !== undefined, skipReason);
 	const folder = bed.folder();
 	chownSync(folder, USER, USER);
+
 	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;
 	await (await bed.node(["--data-dir", folder], options)).end("SIGTERM");
 	mkdirSync(join(folder, "node-1"), { mode: 0o700 });
+
 	for (const args of [[], ["--export", "for-gimps"]]) {
 		const results = bed.run(["results", "--data-dir", folder, "--all", ...args], options);
 		expect((await results.ended).code).toBe(1);

@@ -33,6 +33,7 @@ function setUp({ onTestFinished }: TestContext, timers = {}) {
 		await bed.close();
 		await disk.close();
 	});
+
 	const run = (host: ProcessOptions, line: string): DaemonProcess =>
 		bed.run(line.split(" "), { ...host, env: { ...host.env, ...timers } });
 	const node = (host: ProcessOptions, options = "--workers 0"): DaemonProcess =>
@@ -67,12 +68,14 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 	test("refuses other hosts by name, and is free at once after an orderly stop", async (context) => {
 		const { disk, node } = setUp(context);
 		const first = await node(await disk.host("n1")).listening();
+
 		// Pods of Kubernetes keep their name on any host.
 		const hosts = [await disk.host("n2", "+2h"), await disk.host("n1", "-2h")];
 		for (const other of hosts.map((host) => node(host))) {
 			context.expect(await other.ended).toMatchObject({ code: 1 });
 			context.expect(other.stderr).toMatch(new RegExp(`^.* is in use by process ${first.pid} on n1: .*\n$`));
 		}
+
 		context.expect(await first.end("SIGTERM")).toMatchObject({ code: 0 });
 		const second = await node(hosts[0]!).listening();
 		context.expect(second.log.filter(({ level }) => level !== "info")).toEqual([]);
@@ -88,13 +91,16 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 			await command.ended;
 			return command.stdout + command.stderr;
 		};
+
 		await first.logged("range settled");
 		// The log can be ahead of the disk, and a test as short as this has no save.
 		await until("the result is stored", async () => (await results()).includes('"exponent":9689'));
 		await first.end("SIGKILL");
+
 		const [impatient, ...rivals] = hosts.map((host) => node(host));
 		await impatient!.logged("folder locked", { holder: `process ${first.pid} on n1` });
 		context.expect(await impatient!.end("SIGTERM")).toMatchObject({ code: 0 });
+
 		const loser = await Promise.race(rivals.map((rival) => rival.ended.then(() => rival)));
 		const winner = rivals.find((rival) => rival !== loser)!;
 		context.expect(loser.stderr).toContain(`in use by process ${winner.pid}`);
@@ -110,6 +116,7 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 		const { key } = await first.logged("listening");
 		const second = node({ ...withSharedLocks("n2"), env: { SLURM_RESTART_COUNT: "1" } });
 		await until("it waits", () => second.stdout.includes("this requeued job will wait"));
+
 		const wake = await suspend(first.pid);
 		await second.logged("folder locked");
 		await second.logged("listening", { key });
@@ -122,12 +129,15 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 		const { folder, disk, node } = setUp(context, FAST_TIMERS);
 		const first = node(await disk.host("n1"), HUNT);
 		await until("the test has a file", () => readdirSync(join(folder, "tests")).length > 0);
+
 		const wake = await suspendBetweenWrites(first, folder);
 		const second = await node(await disk.host("n2")).listening();
 		await second.logged("node started");
+
 		const wakeSecond = await suspend(second.pid);
 		const before = filesIn(folder);
 		wake();
+
 		const { code } = await first.ended;
 		const after = filesIn(folder);
 		wakeSecond();
@@ -140,12 +150,15 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 		const { dir, disk, run } = setUp(context, FAST_TIMERS);
 		const [n1, n2] = [await disk.host("n1"), await disk.host("n2")];
 		writeFileSync(join(dir, "worktodo.txt"), "PRP=1,2,86243,-1,99,0\n");
+
 		const first = run(n1, `work --dir ${dir} --exit-when-done`);
 		await until("it has begun", () => existsSync(join(dir, "gimps-data", "tests")));
+
 		const wake = await suspendBetweenWrites(first, dir);
 		const second = run(n2, `work --dir ${dir} --exit-when-done`);
 		context.expect(await second.ended).toMatchObject({ code: 0 });
 		context.expect(second.stderr).toContain("on n1 has locked");
+
 		const before = filesIn(dir);
 		wake();
 		context.expect(await first.ended).toMatchObject({ code: 1 });

@@ -33,7 +33,9 @@ const getJson = async <T>(port: number, path: string): Promise<T> =>
 
 async function occupy(port: number): Promise<void> {
 	const server = createServer().listen(port, "0.0.0.0");
-	onTestFinished(() => void server.close());
+	onTestFinished(() => {
+		server.close();
+	});
 	await once(server, "listening");
 }
 
@@ -73,6 +75,7 @@ test("a class runs without a page for browsers, and the public URL names the hos
 test("a hundred students join at once, and all are connected to the network", { tags: "long" }, async () => {
 	const { basePort, http, port, visitors } = await startClass((free) => [`--visitors=${free}`]);
 	await until("the class is open", () => getJson(visitors, "network"));
+
 	const students = await Promise.all(
 		Array.from({ length: 100 }, (_, index) => ScriptedStudent.join(port, { name: `student ${index}` })),
 	);
@@ -80,6 +83,7 @@ test("a hundred students join at once, and all are connected to the network", { 
 	expect(ids.size).toBe(100);
 	// A program listens PORT_OFFSET above its id, and needs the ports that are the ids of the others.
 	expect([...ids, basePort, basePort + 1, basePort + 2].filter((id) => ids.has(id + PORT_OFFSET))).toEqual([]);
+
 	for (const student of students) student.send({ type: "listens" });
 	for (const student of students) {
 		student.dial(student.peers[0]!);
@@ -87,6 +91,7 @@ test("a hundred students join at once, and all are connected to the network", { 
 			student.received.some((message) => JSON.stringify(message).includes("PONG")),
 		);
 	}
+
 	const last = Math.max(...ids);
 	expect(await until("the last node has a state", () => getJson<NodeState>(http, `${last}/state`))).toMatchObject({
 		id: last,

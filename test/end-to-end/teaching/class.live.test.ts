@@ -31,7 +31,9 @@ const on = (host: string, args: readonly string[]): DaemonProcess => {
  * Sends SIGINT to gimps-node itself, because the command that enters its network namespace does not
  * forward signals.
  */
-const interrupt = ({ pid }: DaemonProcess): void => void process.kill(descendants(pid)[0]!, "SIGINT");
+const interrupt = ({ pid }: DaemonProcess): void => {
+	process.kill(descendants(pid)[0]!, "SIGINT");
+};
 
 beforeAll(async () => {
 	if (skipReason !== undefined) return;
@@ -55,6 +57,7 @@ test(
 			() => /^ {2}node bin\/gimps-node\.js (class --join \S+)$/m.exec(teacher.stderr)?.[1],
 		);
 		expect(line).toBe("class --join 10.77.0.1:7200");
+
 		const enter = (host: string): DaemonProcess =>
 			on(host, [
 				...line.split(" "),
@@ -67,6 +70,7 @@ test(
 				"--",
 				...PROGRAM.split(" "),
 			]);
+
 		const students = STUDENTS.map(enter);
 		const client = new HttpClient(lab.on("teacher"));
 		const ask = <T>(path: string): Promise<T> => client.json<T>(`http://127.0.0.1:8080/${path}`);
@@ -76,10 +80,12 @@ test(
 		});
 		expect(lesson.students.map(({ name }) => name).toSorted()).toEqual(["anna", "ben", "ben 2"]);
 		expect(new Set(lesson.students.map(({ id }) => id)).size).toBe(3);
+
 		await until("the judge passes level 1", async () =>
 			(await ask<ClusterState>("cluster")).lesson!.students.every(({ level }) => level >= 1),
 		);
 		await until("the page lists no finds", async () => (await ask<Find[]>("nodes/finds")).length === 0);
+
 		// A student who leaves and returns gets the same number again.
 		const [anna] = lesson.students.filter(({ name }) => name === "anna");
 		interrupt(students[0]!);
@@ -87,8 +93,10 @@ test(
 			"she has left",
 			async () => (await ask<ClusterState>("cluster")).nodes.find(({ id }) => id === anna!.id)?.pid === null,
 		);
+
 		const back = enter("anna");
 		await until("she is back", () => back.stderr.includes(`you are node ${anna!.id} of the class`));
+
 		// The students' programs keep running while the teacher's program restarts.
 		interrupt(teacher);
 		await teacher.ended;

@@ -93,12 +93,15 @@ function nextTravelTimesMs(count: number): Promise<number[]> {
 beforeAll(async () => {
 	folder = temporaryFolder();
 	first = await freePorts(4);
+
 	const http = await freePorts();
 	url = `http://localhost:${http}`;
+
 	const intervals = ["--ping-every", "0.5", "--evict-every", "0.25", "--stale-after", String(STALE_AFTER_SECONDS)];
 	const where = ["--base-port", String(first), "--http", String(http), "--data-dir", folder];
 	// The nodes only send PINGs, so that a node that is cut off is not announced by others.
 	cluster = new DaemonProcess(["cluster", "--nodes", "3", "--workers", "0", ...where, ...intervals]);
+
 	// The reset makes the third node join again once the first two are linked, so that the second
 	// introduces it to the first.
 	await until("the first two are linked", async () => (await peersOf(first)).includes(first + 1));
@@ -117,19 +120,23 @@ afterAll(async () => {
 test("a pause holds back every message and evicts no peer; a step delivers the messages that were sent, but not the answers", async () => {
 	const evicted = evictions();
 	expect(await post("pause")).toBe(200);
+
 	const before = await stableValue("the number of received messages", receivedCount);
 	await delay(PAUSE_MS);
 	expect(await receivedCount()).toBe(before);
+
 	// Between two PINGs there is no message to deliver. Then a step runs the timers of the nodes, and
 	// the next one delivers what they sent.
 	const sent = await until("messages are held", async () => {
 		if ((await heldCount()) === 0) await post("step");
 		return (await stableValue("the number of held messages", heldCount)) || undefined;
 	});
+
 	await post("step");
 	await until("the held messages have arrived", async () => (await receivedCount()) >= before + sent);
 	expect(await stableValue("the number of received messages", receivedCount)).toBe(before + sent);
 	expect(await post("resume")).toBe(200);
+
 	// A round of PINGs and PONGs has twelve messages, and the nodes look for silent peers more often.
 	await until("three more rounds arrive", async () => (await receivedCount()) > before + 2 * sent + 3 * 12);
 	expect(evictions()).toBe(evicted);
@@ -139,6 +146,7 @@ test("with a delay each message arrives later by this time", async () => {
 	const evicted = evictions();
 	expect(await post("delay/1001")).toBe(400);
 	expect(await post(`delay/${DELAY_MS}`)).toBe(200);
+
 	// The nodes receive the command a moment later. Until then a message may be slow, too, if the machine is busy.
 	const isDelayed = (ms: number): boolean => ms > DELAY_MS - CLOCK_SKEW_MS;
 	await until("the delay is in effect", async () => (await nextTravelTimesMs(4)).every(isDelayed));
@@ -150,9 +158,11 @@ test("with a delay each message arrives later by this time", async () => {
 test("two nodes whose link is cut evict each other, and reconnect when it is restored", async () => {
 	expect(await post(`cut/${first}/${first + 1}`)).toBe(200);
 	expect(await post(`cut/${first}/${first + 1}`)).toBe(409);
+
 	await cluster.logged("peer evicted", { node: first, peer: first + 1 });
 	await cluster.logged("peer evicted", { node: first + 1, peer: first });
 	expect((await get<ClusterState>("cluster")).cut).toEqual([[first, first + 1]]);
+
 	await until("only the third is left", async () => (await peersOf(first)).join() === String(first + 2));
 	expect(await post(`mend/${first + 1}/${first}`)).toBe(200);
 	await until("they are peers again", async () => (await peersOf(first)).includes(first + 1));
@@ -161,8 +171,10 @@ test("two nodes whose link is cut evict each other, and reconnect when it is res
 test("a killed node stays stopped until it is started, and then joins again", async () => {
 	const node = first + 2;
 	await until("it is a peer of the first node", async () => (await peersOf(first)).includes(node));
+
 	const linesBefore = cluster.log.length;
 	expect(await post(`kill/${node}`)).toBe(200);
+
 	await until("its process has ended", async () => (await get<ClusterState>("cluster")).nodes[2]!.pid === null);
 	// On a busy machine the log may contain an earlier eviction of the same node.
 	await until("the first node has evicted it", () =>
@@ -177,8 +189,10 @@ test("a killed node stays stopped until it is started, and then joins again", as
 		starts_at: null,
 		ended_at: expect.any(Number),
 	});
+
 	await post("delay/100");
 	expect(await post(`start/${node}`)).toBe(200);
+
 	await until("it is back", async () => (await peersOf(node)).length === 2);
 	expect(await post(`start/${node}`)).toBe(409);
 	await until("the cluster reports the restart", () => cluster.stderr.includes(`node ${node}: restarted, pid`));
@@ -186,15 +200,18 @@ test("a killed node stays stopped until it is started, and then joins again", as
 
 test("a new node joins, receives a test broadcast from others, and the dashboard shows its path", async () => {
 	expect(await post("add")).toBe(200);
+
 	const added = first + 3;
 	await until("another is linked to it", async () => {
 		const states = await Promise.all([0, 1, 2].map((index) => get<NodeState>(`${first + index}/state`)));
 		return states.some(({ links }) => links.some(({ peer }) => peer === added));
 	});
+
 	const reachedAll = ({ finder, hops }: Find): boolean => {
 		const receivers = hops.filter(({ news }) => news).map(({ to }) => to);
 		return finder === first && receivers.toSorted((a, b) => a - b).join() === [first + 1, first + 2, added].join();
 	};
+
 	// On a busy machine a node may be evicted for a moment, and miss a broadcast.
 	await until("a broadcast reaches the three others", async () => {
 		await fetch(`${url}/${first}/rumour?hops=3`, { method: "POST" });
@@ -217,6 +234,7 @@ test("other websites cannot use these commands", async () => {
 test("a killed node can be started again at once, before its process has ended", async () => {
 	const pidOf = async () => (await get<ClusterState>("cluster")).nodes.find(({ id }) => id === first)?.pid ?? undefined;
 	const before = await until("the node runs", pidOf);
+
 	// Both requests are in one packet, so the cluster handles the second before it can learn of the
 	// exit.
 	const socket = connect(Number(new URL(url).port), "127.0.0.1");
@@ -225,8 +243,10 @@ test("a killed node can be started again at once, before its process has ended",
 			.map((command) => `POST /cluster/${command}/${first} HTTP/1.1\r\nHost: localhost\r\n\r\n`)
 			.join(""),
 	);
+
 	let answers = "";
 	socket.on("data", (text) => (answers += String(text)));
+
 	const statuses = () => Array.from(answers.matchAll(/HTTP\/1.1 (\d+)/g), ([, status]) => status);
 	await until("both requests are answered", () => statuses().length === 2);
 	socket.destroy();

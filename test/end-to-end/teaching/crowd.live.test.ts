@@ -14,7 +14,9 @@ const skipReason = labSkipReason();
 
 describe("a crowd of phones", skipFor(skipReason), () => {
 	let room: Room;
-	beforeEach(async () => void (room = await Room.open()));
+	beforeEach(async () => {
+		room = await Room.open();
+	});
 	afterEach(() => room.close());
 
 	/** The phones connect to the node 5001 of this command. */
@@ -26,15 +28,18 @@ describe("a crowd of phones", skipFor(skipReason), () => {
 		room.lab.run(distinct.map((address) => `ip -n phone address add ${address}/32 dev eth0`).join("\n"));
 		// The laptop looks for every address on the virtual network, which has no other exit.
 		room.lab.run("ip -n laptop route add default dev eth0");
+
 		const visitors = await room.port();
 		const server = room.run([...command, "--visitors", visitors, "--workers", 0, "--data-dir", room.folder()]);
 		await server.logged("listening", { node: 5001 });
 		await until("the node is offered", async () =>
 			(await (await fetch(`http://127.0.0.1:${visitors}/network`)).text()).includes("5001"),
 		);
+
 		const program = [...room.lab.onNetworkOf("phone"), process.execPath, PHONES] as const;
 		const phones = room.run([`ws://${LAPTOP}:${visitors}/connect/5001`, SECONDS, ...addresses], { program });
 		expect((await phones.ended).code, phones.stderr).toBe(0);
+
 		return { server, outcome: JSON.parse(phones.stdout) };
 	}
 

@@ -47,8 +47,10 @@ async function broadcast(node: number, receivers: number): Promise<Find> {
 beforeAll(async () => {
 	folder = temporaryFolder();
 	first = await freePorts(PORT_OFFSET + NODES);
+
 	const http = await freePorts();
 	url = `http://localhost:${http}`;
+
 	const options = ["--nodes", String(NODES), "--ours", "1", "--links", "2", "--log-level", "error"];
 	const where = ["--base-port", String(first), "--http", String(http), "--data-dir", folder];
 	cluster = new DaemonProcess(["cluster", ...options, ...where, "--", ...PROGRAM]);
@@ -87,21 +89,26 @@ test("a test broadcast reaches all programs, and the page shows the same path as
 test("no message crosses a cut link, and messages in a pause wait for a step", async () => {
 	const [one, other, ...rest] = ids();
 	for (const id of rest) expect(await post(`cluster/cut/${one}/${id}`)).toBe(200);
+
 	// The node receives it over its only remaining link.
 	const { hops } = await broadcast(rest[0]!, NODES - 1);
 	expect(hops.find(({ to, news }) => to === one && news)?.from).toBe(other);
 	for (const id of rest) expect(await post(`cluster/mend/${one}/${id}`)).toBe(200);
+
 	await post("cluster/pause");
 	await post(`${one}/rumour`);
+
 	const held = await until(
 		"messages are held",
 		async () => (await get<ClusterState>("cluster")).under_way || undefined,
 	);
 	expect(held).toBeGreaterThan(0);
+
 	const latest = async (): Promise<Find> => (await get<Find[]>("nodes/rumours")).find(({ finder }) => finder === one)!;
 	expect(
 		(await until("the page lists the broadcast", latest)).hops.filter(({ received }) => received !== null),
 	).toEqual([]);
+
 	await post("cluster/step");
 	await until("the first hop is over", async () => (await latest()).hops.filter(({ news }) => news).length >= 1);
 	await post("cluster/resume");
@@ -115,6 +122,7 @@ test("a program that has ended is shown with its last output, and can be restart
 	const nodeOf = async (id: number) => (await get<ClusterState>("cluster")).nodes.find((node) => node.id === id)!;
 	const { pid } = await nodeOf(first + 2);
 	process.kill(pid!, "SIGUSR2");
+
 	const { last_words } = await until("its restart is scheduled", async () => {
 		const node = await nodeOf(first + 2);
 		return node.starts_at !== null && node;
@@ -130,6 +138,7 @@ test("an unknown command and a port in use are each reported in one line", async
 	const wrong = new DaemonProcess(["cluster", ...where, "--", "no-such-program", "{port}"]);
 	expect((await wrong.ended).code).toBe(1);
 	expect(wrong.stderr).toContain(`gimps-node: node ${port} did not start: the command "no-such-program" was not found`);
+
 	const taken = new DaemonProcess([
 		"cluster",
 		"--base-port",
@@ -149,10 +158,13 @@ test("copies whose command builds the program do not build concurrently", async 
 	skip(process.platform === "win32", "needs sh");
 	const port = await freePorts(PORT_OFFSET + 3);
 	const where = ["--nodes", "3", "--base-port", String(port), "--http", "0", "--data-dir", folder];
+
 	// mkdir fails if another build is running.
 	const script = 'cd "$0"; mkdir building; sleep 0.5; rmdir building; exec "$@"';
 	const building = new DaemonProcess(["cluster", ...where, "--", "sh", "-ec", script, folder, ...PROGRAM]);
-	onTestFinished(async () => void (await building.end("SIGTERM")));
+	onTestFinished(async () => {
+		await building.end("SIGTERM");
+	});
 	await until("all copies listen, or one has failed", async () => {
 		const listening = await Promise.all([0, 1, 2].map((index) => canConnect(port + PORT_OFFSET + index)));
 		return listening.every(Boolean) || building.stderr.includes("did not start");

@@ -38,6 +38,7 @@ test("a saved file is used at once, and one that cannot be loaded changes nothin
 	const file = write(throwing("first"));
 	const node = await bed.node(["--respond", file, "--peers", String((await bed.node()).port)]);
 	await node.logged("respond failed", { reason: "first" });
+
 	writeFileSync(file, "export const respond = (;\n");
 	await node.logged("respond failed", { at: `${file}:1` });
 	writeFileSync(file, throwing("second"));
@@ -64,11 +65,13 @@ test("a node runs the routines of a whole node.py, which is loaded again when it
 		file,
 		solution({ top: SERVER, first: 'STATE["handled"] += 1; print("got", msg_type)', bottom: evictsEarly }),
 	);
+
 	const node = await bed.node(["--respond", file], { env: QUICK_PYTHON });
 	await node.logged("routines chosen", { evict_stale_peers: "file", send_pings_to_everyone: "node" });
 	await bed.peer(node, 7_001);
 	await node.logged("peer evicted", { peer: 7_001 });
 	await expect.poll(() => node.stderr).toContain("got PING");
+
 	writeFileSync(file, solution());
 	await node.logged("respond reloaded");
 	await bed.peer(node, 7_001, 100);
@@ -82,6 +85,7 @@ async function nodeWith(files: Readonly<Record<string, string>>, ...args: string
 	const folder = bed.folder();
 	mkdirSync(join(folder, "parts"));
 	for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+
 	const program = ["sh", "-c", 'cd "$0" && exec "$@"', folder, process.execPath, CLI] as const;
 	const peer = String((await bed.node()).port);
 	return {
@@ -134,8 +138,10 @@ logging.basicConfig(filename=${JSON.stringify(elsewhere)}, force=True)\nlog = op
 	const { folder, node } = await nodeWith(files, "--stale-after", "600");
 	await node.logged("routines chosen", { evict_stale_peers: "node", send_pings_to_everyone: "node" });
 	await expect.poll(() => readFileSync(join(folder, "open.log"), "utf8")).toContain("first");
+
 	writeFileSync(join(folder, "parts/rules.py"), "\nTEXT = nothing");
 	expect(await node.logged("respond failed")).toMatchObject({ reason: expect.stringContaining("(rules.py, line 2)") });
+
 	writeFileSync(join(folder, "parts/rules.py"), 'TEXT = "again"');
 	await expect.poll(() => readFileSync(elsewhere, "utf8")).toContain("again");
 	expect(readdirSync(folder)).toEqual(["node.py", "open.log", "parts"]);

@@ -57,14 +57,17 @@ export class WindowsMachine {
 			},
 		);
 		await once(holder.stdout, "data");
+
 		const machine = new WindowsMachine(root, holder);
 		const drive = join(root, "root/.wine/drive_c");
 		const others = kept.flatMap((name) => ["!", "-name", name]);
 		mkdirSync(machine.path(), { recursive: true });
 		spawnSync("find", [machine.path(), "-mindepth", "1", "-maxdepth", "1", ...others, "-exec", "rm", "-rf", "{}", "+"]);
+
 		for (const name of ["launch.cjs", "close-window.mjs", "scanner.mjs"]) {
 			copyFileSync(fileURLToPath(new URL(name, import.meta.url)), join(drive, name));
 		}
+
 		writeFileSync(join(drive, "note.cjs"), PID_WRITER_SOURCE);
 		return machine;
 	}
@@ -119,6 +122,7 @@ export class WindowsMachine {
 
 	async close(): Promise<void> {
 		if (this.#holder.exitCode !== null || this.#holder.signalCode !== null) return;
+
 		const ended = once(this.#holder, "exit");
 		this.#holder.stdin!.end();
 		await ended;

@@ -66,6 +66,7 @@ async function runTest(what: string, act: () => Promise<string | void>): Promise
 		const took = `${Math.round((performance.now() - started) / 1_000)} s`;
 		process.stdout.write(`Windows: ${what} (${took})${outcome ? `: ${outcome}` : ""}\n`);
 	};
+
 	try {
 		report(await act());
 	} catch (error) {
@@ -85,15 +86,18 @@ function check(condition: boolean, what: string): void {
 async function build(): Promise<void> {
 	const clone = machine.path(CLONE);
 	mkdirSync(clone, { recursive: true });
+
 	for (const name of readdirSync(clone)) {
 		if (name !== "node_modules" && name !== "dist") rmSync(join(clone, name), { recursive: true });
 	}
+
 	const files = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
 		cwd: ROOT,
 		encoding: "utf8",
 	});
 	const present = files.split("\0").filter((file) => file !== "" && existsSync(join(ROOT, file)));
 	execFileSync("sh", ["-c", `tar c --null -T - | tar x -C "$0"`, clone], { cwd: ROOT, input: present.join("\0") });
+
 	const { status, stderr } = await machine.run([NPM, "run", "build"], { folder: CLONE });
 	check(status === 0, stderr.slice(-2_000));
 }
@@ -122,19 +126,23 @@ async function archive(): Promise<void> {
 	const folder = join(ROOT, "archives");
 	const file = readdirSync(folder).find((name) => name.endsWith(".zip")) ?? "";
 	execFileSync("python3", ["-m", "zipfile", "-e", join(folder, file), machine.path()]);
+
 	const place = { folder: basename(file, ".zip") };
 	const needless = readdirSync(machine.path(place.folder, "dist")).filter((name) => /^(\.buil|mutants)/.test(name));
 	check(needless.length === 0, `the archive contains ${needless.join(", ")}`);
+
 	/** Starts a program like a double click. */
 	const start = (command: readonly string[], input: string): Promise<RunResult> => {
 		const options = `{ input: ${JSON.stringify(input)}, stdio: ["pipe", "inherit", "inherit"], timeout: 60_000 }`;
 		const code = `process.exit(require("node:child_process").spawnSync("cmd.exe", ${JSON.stringify(["/c", ...command])}, ${options}).status ?? 9)`;
 		return machine.run(["-e", code], place);
 	};
+
 	const test = await start(["gimps-node.cmd", "test", "4423"], "");
 	check(test.status === 0 && test.stdout.includes('"status":"P"'), test.stderr || test.stdout);
 	mkdirSync(machine.path(place.folder, "work"));
 	writeFileSync(machine.path(place.folder, "work", "worktodo.txt"), "Test=4423\n");
+
 	const { stdout } = await start(["start.cmd"], "somebody\r\n1\r\n");
 	check(stdout.includes('"user":"somebody"'), stdout);
 }
@@ -206,6 +214,7 @@ async function kernels(): Promise<string> {
 		if (stdout === "" && refusal !== undefined) leftOut.push(`${name} is left out (${refusal})`);
 		else check(stdout.includes(`"res64":"${expected}"`), `${name}: ${stdout || stderr}`);
 	}
+
 	return leftOut.join("; ");
 }
 
@@ -219,7 +228,9 @@ function lucasLehmer(exponent: number): string {
 
 function primesFrom(min: number, count: number): number[] {
 	const found: number[] = [];
-	for (let exponent = min; found.length < count; exponent++) if (isPrime(exponent)) found.push(exponent);
+	for (let exponent = min; found.length < count; exponent++) {
+		if (isPrime(exponent)) found.push(exponent);
+	}
 	return found;
 }
 
@@ -228,9 +239,11 @@ async function work(): Promise<void> {
 	const [long] = primesFrom(400_000, 1);
 	const short = primesFrom(20_000, 8);
 	mkdirSync(machine.path(folder));
+
 	const lines = [`PRP=N/A,1,2,${long},-1,99,0`, ...short.map((exponent) => `DoubleCheck=N/A,${exponent},99,1`)];
 	// Windows hides this file name extension from users who save the list with its editor.
 	writeFileSync(machine.path(folder, "worktodo.txt.txt"), lines.map((line) => `${line}\r\n`).join(""));
+
 	const args = [...PROGRAM, "work", "--dir", machine.windowsPath(folder), "--exit-when-done", "--proof-power", "5"];
 	const status = machine.path(folder, "status.json");
 	const console = machine.openConsole([...args, "--status", machine.windowsPath(folder, "status.json")], {
@@ -238,6 +251,7 @@ async function work(): Promise<void> {
 	});
 	await console.until("it is under way", () => JSON.parse(readFileSync(status, "utf8")).workers[0].iteration > 20_000);
 	check((await console.closeWindow()) === 0, "it took more than five seconds");
+
 	const scanner = machine.run(["C:\\scanner.mjs", machine.windowsPath(folder), "30"]);
 	const { status: code, stderr } = await machine.run(args, { folder: CLONE });
 	check(code === 0, stderr.slice(-2_000));
@@ -245,9 +259,11 @@ async function work(): Promise<void> {
 		stderr.includes(`M${long} PRP resumes from iteration`),
 		`it started from the beginning: ${stderr.slice(0, 500)}`,
 	);
+
 	const results = readFileSync(machine.path(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
 	check(results.length === lines.length, `${results.length} results of ${lines.length}`);
 	check(readFileSync(machine.path(folder, "worktodo.txt"), "utf8") === "", "lines are left");
+
 	const verified = spawnSync(process.execPath, [CLI, "verify", machine.path(folder, "proof", `${long}-5.proof`)], {
 		encoding: "utf8",
 	});
@@ -258,8 +274,10 @@ async function work(): Promise<void> {
 async function fullDisk(): Promise<void> {
 	const folder = "volle Platte";
 	mkdirSync(machine.path(folder));
+
 	const inside = machine.insidePath(folder);
 	machine.linux("mount", "-t", "tmpfs", "-o", "size=2m", "disk", inside);
+
 	const exponents = primesFrom(60_000, 12);
 	machine.linux(
 		"sh",
@@ -268,17 +286,20 @@ async function fullDisk(): Promise<void> {
 		inside,
 		...exponents.map((exponent) => `DoubleCheck=N/A,${exponent},99,1`),
 	);
+
 	const working = machine.run([...PROGRAM, "work", "--dir", machine.windowsPath(folder), "--exit-when-done"], {
 		folder: CLONE,
 		output: "full",
 	});
 	const results = join(inside, "results.json.txt");
 	await until("there is a result", () => (machine.linux("test", "-s", results), true), TIMEOUT_MS);
+
 	// The disk is filled repeatedly, because the program has reserved some space for its results.
 	const fill = (): void => machine.linux("sh", "-c", 'cat /dev/zero >>"$0/filler" 2>/dev/null || true', inside);
 	const isNoticed = (): boolean => readFileSync(machine.path("full.err"), "utf8").includes("is full; keeping results");
 	await until("it reports that the disk is full", () => (fill(), isNoticed()), TIMEOUT_MS);
 	machine.linux("rm", join(inside, "filler"));
+
 	const { status, stderr } = await working;
 	check(status === 0, stderr.slice(-2_000));
 	machine.linux("sh", "-c", `[ "$(sort -u "$0" | wc -l)" -eq ${exponents.length} ]`, results);
@@ -300,6 +321,7 @@ async function searchTogether(): Promise<void> {
 	const linux = spawn(process.execPath, [CLI, "--port", String(port), "--data-dir", outside, ...range], {
 		stdio: ["ignore", "ignore", "inherit"],
 	});
+
 	try {
 		const onWindows = nodes.slice(1).map((node) => {
 			const folder = machine.windowsPath(basename(node.folder));
@@ -311,8 +333,10 @@ async function searchTogether(): Promise<void> {
 			);
 		});
 		for (const { status, stderr } of await Promise.all(onWindows)) check(status === 0, stderr.slice(-2_000));
+
 		const whyFailed = (): string | undefined => (linux.exitCode ? `it ended with ${linux.exitCode}` : undefined);
 		await until("the node on Linux has ended", () => linux.exitCode === 0, TIMEOUT_MS, whyFailed);
+
 		const known = nodes.map(({ folder, port: which }) => {
 			// A slow node may have found only factors. Those count at once, but do not make its key trusted.
 			const args = [CLI, "results", "--all", "--data-dir", folder, "--port", String(which)];
@@ -329,6 +353,7 @@ async function searchTogether(): Promise<void> {
 			known.every((each) => each.join() === first.join()),
 			`their results differ: ${known.map(({ length }) => length).join(", ")} exponents`,
 		);
+
 		const primes = first.filter((line) => line.endsWith("prime")).join();
 		check(primes === "21701 prime,23209 prime", `they report these primes: ${primes}`);
 	} finally {

@@ -32,7 +32,9 @@ test.for([
 	[4_420, 4_450],
 	[LARGEST_EXPONENT - 1_000, LARGEST_EXPONENT],
 ] as const)("finds the same factors as BigInt from %i to %i", ([from, to]) => {
-	for (let p = from; p <= to; p++) if (isPrime(p)) expect(findEasyFactor(p), String(p)).toBe(factorByBigInt(p));
+	for (let p = from; p <= to; p++) {
+		if (isPrime(p)) expect(findEasyFactor(p), String(p)).toBe(factorByBigInt(p));
+	}
 });
 
 test("finds a factor just below the largest modulus", () => {

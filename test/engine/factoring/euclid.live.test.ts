@@ -22,16 +22,22 @@ async function inShortJobs(work: (euclid: Euclid) => Promise<bigint>): Promise<b
 		abort.abort();
 		return write.call(this, state);
 	});
+
 	for (let jobs = 1; ; jobs++) {
 		expect(jobs).toBeLessThan(8);
 		abort = new AbortController();
+
 		const context = { dataDir, saveIntervalMs: 0, signal: abort.signal, onWarning: expect.unreachable };
 		const euclid = new Euclid(EXPONENT, context, 700_000);
-		const result = await work(euclid).catch((error: unknown) => void expect(error).toBe(abort.signal.reason));
+		const result = await work(euclid).catch((error: unknown) => {
+			expect(error).toBe(abort.signal.reason);
+		});
 		if (result === undefined) continue;
 		expect(jobs).toBeGreaterThan(1);
+
 		await euclid.removeSaves();
 		expect(readdirSync(join(dataDir, "tests"))).toEqual([]);
+
 		return result;
 	}
 }

@@ -37,6 +37,7 @@ describe("the sieve", () => {
 	])("keeps exactly the candidates of M$p that none of $primes primes divides", ({ p, modulus, primes, length }) => {
 		const used = oddPrimes.slice(0, primes).filter((r) => r <= 2 * p && modulus % r !== 0);
 		kernel.setExponent(p, modulus, primes);
+
 		// The last segment comes again with the next exponent, for which its cached roots are wrong.
 		for (const [kClass, first] of [
 			[modulus - 1, 2n ** 45n + 7n],
@@ -53,6 +54,7 @@ describe("the sieve", () => {
 				}
 				for (; j < length; j += r) isKept[j] = 0;
 			}
+
 			const count = kernel.sieve(kClass, first, length);
 			const listed = list.subarray(0, count).map((entry) => entry - LIST_OFFSET);
 			expect(listed.join()).toBe([...isKept.keys()].filter((j) => isKept[j] === 1).join());
@@ -66,6 +68,7 @@ it.each(KERNEL_TESTS["factor-fma-256"].tests.filter(({ words }) => words === 2))
 		const tester = createDoubleTester(kernel[name] as never, 2, parameters);
 		const random = seeded(bits);
 		list.set(Array.from({ length: GROUP_SIZE }, (_, j) => LIST_OFFSET + j));
+
 		for (let round = 0; round < (isFullSweep ? 6000 : 60); round++) {
 			// Mostly up to the largest allowed candidate, where a result would first be too long for a double.
 			const top = round % 3 === 0 ? minBits + 1 + random() * (bits - minBits - 1) : bits - 1e-9;
@@ -76,6 +79,7 @@ it.each(KERNEL_TESTS["factor-fma-256"].tests.filter(({ words }) => words === 2))
 			tester.setExponent(p);
 			tester.setCandidates({ first, distance, last });
 			tester.mayContainFactor(list.byteOffset, GROUP_SIZE);
+
 			const unit = 2 ** Math.max(0, last.toString(2).length - 51);
 			const wrong = Array.from({ length: GROUP_SIZE }, (_, j) => j).filter((j) => {
 				const state = DOUBLE_PARAMETERS.state / 8 + (j - (j % LANES)) * STATE_FIELDS.length + (j % LANES);

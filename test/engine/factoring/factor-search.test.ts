@@ -84,6 +84,7 @@ function smallFactors(exponent: number): bigint[] {
 		for (const bit of bits) power = (power * power * (bit + 1)) % q;
 		if (power === 1 && isPrime(q)) factors.push(BigInt(q));
 	}
+
 	return factors;
 }
 
@@ -130,6 +131,7 @@ describe("stage 1 of P-1", () => {
 			for (const [i, q] of factors.entries()) {
 				const b1 = bounds[i] ?? 0;
 				if (b1 < 3 || b1 > 20_000) continue;
+
 				tried++;
 				const found = (await find(exponent, b1)) ?? 1n;
 				expect(found % q, `${q} of M${exponent} with ${b1}`).toBe(0n);
@@ -137,6 +139,7 @@ describe("stage 1 of P-1", () => {
 				expect(((await find(exponent, b1 - 1)) ?? 1n) % q, `${q} of M${exponent} with ${b1 - 1}`).not.toBe(0n);
 			}
 		}
+
 		expect(tried).toBeGreaterThan(20);
 	});
 
@@ -170,6 +173,7 @@ describe("stage 1 of P-1", () => {
 			"aborted",
 		);
 		expect(await readdir(join(dataDir, "tests"))).toEqual([`M${exponent}-p-1-${b1}.save`]);
+
 		const after = counter();
 		expect(await find(exponent, b1, { ...after, options: { dataDir } })).toBe(expected);
 		expect(before.squarings() + after.squarings()).toBe(uninterrupted.squarings());
@@ -186,6 +190,7 @@ describe("stage 1 of P-1", () => {
 			else expect(sequence.advance(1)).toBe(1);
 			sequence = new StageOne({ squarer: new BigIntSquarer(exponent), exponentBits: power, resume: sequence.state() });
 		}
+
 		expect(bytesToBigInt(sequence.result().residue)).toBe(
 			power3(2n * BigInt(exponent) * leastCommonMultiple(b1), (1n << BigInt(exponent)) - 1n),
 		);
@@ -198,11 +203,13 @@ describe("stage 1 of P-1", () => {
 		const roundOffs = [0.5, 0.1, Number.NaN];
 		const inexact = new BigIntSquarer(exponent);
 		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
+
 		const lines: string[] = [];
 		expect(
 			await find(exponent, b1, { squarers: fakeSource(() => inexact), onWarning: (line) => lines.push(line) }),
 		).toBe(expected);
 		expect(lines).toHaveLength(2);
+
 		const zeroed = new BigIntSquarer(exponent);
 		let squarings = 0;
 		zeroed.raise = (bits) => {
@@ -239,6 +246,7 @@ describe("both stages of P-1", () => {
 						(await find(exponent, { b1, b2 }, { squarers: fakeSource(() => new BigIntSquarer(exponent), slots) })) ??
 						1n;
 					expect(((1n << BigInt(exponent)) - 1n) % found).toBe(0n);
+
 					for (const q of factors.get(exponent) ?? []) {
 						if (!mustBeFound(q, exponent, { b1, b2 })) continue;
 						checked++;
@@ -302,7 +310,10 @@ describe("both stages of P-1", () => {
 			const uninterrupted = counter();
 			const expected = await find(exponent, bounds, { ...uninterrupted, squarers: withSlots(slots) });
 			const abort = new AbortController();
-			const before = counter((squarings) => void (squarings > uninterrupted.squarings() / 3 && abort.abort()));
+			const before = counter((squarings) => {
+				if (squarings > uninterrupted.squarings() / 3) abort.abort();
+			});
+
 			const options = { dataDir, signal: abort.signal };
 			await expect(find(exponent, bounds, { ...before, squarers: withSlots(slots), options })).rejects.toThrow(
 				"aborted",
@@ -311,10 +322,12 @@ describe("both stages of P-1", () => {
 				`M${exponent}-p-1-100-300000.save`,
 				`M${exponent}-p-1-100.save`,
 			]);
+
 			const after = counter();
 			expect(await find(exponent, bounds, { ...after, squarers: withSlots(later), options: { dataDir } })).toBe(
 				expected,
 			);
+
 			// No work is repeated, except for the preparation of the second stage.
 			if (later === slots) expect(before.squarings() + after.squarings()).toBeLessThan(1.6 * uninterrupted.squarings());
 			expect(await readdir(join(dataDir, "tests"))).toEqual([]);
@@ -327,6 +340,7 @@ describe("both stages of P-1", () => {
 		{ method: "polynomials", step: 30, length: 16, slots: 26 },
 	] as const)("can stop anywhere, with %o", async (sizes) => {
 		const [b1, b2] = [20, 400];
+
 		// If the estimated cost were below the real one, a single advance(1) could run to the end.
 		const plan = { ...sizes, squarings: 1e6 };
 		for (const order of sophieGermainPrimes(b1, b2)) {
@@ -345,6 +359,7 @@ describe("both stages of P-1", () => {
 				stages++;
 			}
 			expect(stages).toBeGreaterThan(10);
+
 			const product = bytesToBigInt(start);
 			expect(product, `${order}`).not.toBe(0n);
 			expect(product % BigInt(2 * order + 1), `${order}`).toBe(0n);
@@ -360,6 +375,7 @@ describe("both stages of P-1", () => {
 				const options = { base: baseFor("recurrence", order), b1, b2 };
 				let state: Pick<SequenceState, "coveredUpTo" | "sweep"> = { coveredUpTo: b1 };
 				let start = residueBytes(1n, exponent);
+
 				// The stages end after more and more giant steps, so that some get beyond the first values.
 				for (let stages = 0; state.coveredUpTo! < b2; stages++) {
 					const width = widths[stages % widths.length]!;
@@ -371,10 +387,12 @@ describe("both stages of P-1", () => {
 						await (stage.checkDue ? stage.check() : stage.advance(1));
 						positions.add(JSON.stringify(stage.state().sweep));
 					}
+
 					const history = { seconds: 0, errors: 0, roundOff: 0 };
 					const save = decodeSave(Buffer.concat([...encodeSave({ iterations: 1e9, state: stage.state(), history })]));
 					[state, start] = [save.state, save.state.current.residue];
 				}
+
 				const product = bytesToBigInt(start);
 				expect(product, `${order}`).not.toBe(0n);
 				expect(product % BigInt(2 * order + 1), `${order}`).toBe(0n);
@@ -396,9 +414,11 @@ describe("both stages of P-1", () => {
 					added.push(squarer.read());
 				}
 			}
+
 			squarer.load(x);
 			BigIntSquarer.prototype.sumProducts.call(squarer, sums);
 		};
+
 		const base = residueBytes(3n ** 5_000n % modulus, exponent);
 		const plan = { method: "recurrence", step: 60, length: 9, slots: 18, squarings: 1 } as const;
 		const stage = new StageTwo({ squarer, base, plan, b1: 11, from, b2: 2_000, start: base });
@@ -417,6 +437,7 @@ describe("both stages of P-1", () => {
 		const [b1, b2] = [20, 1_500];
 		const orders = sophieGermainPrimes(b1, b2);
 		expect(orders.length).toBeGreaterThan(40);
+
 		for (const order of orders) {
 			const squarer = new BigIntSquarer(2 * order);
 			const [base, start] = [residueBytes(9n, 2 * order), residueBytes(1n, 2 * order)];
@@ -433,6 +454,7 @@ describe("both stages of P-1", () => {
 			const exponent = 1213;
 			const bounds = { b1: 100, b2: 300_000 };
 			const expected = await find(exponent, bounds);
+
 			const lines: string[] = [];
 			const roundOffs = [0.1, 0.1, 0.5, 0.1, Number.NaN];
 			const inexact = new BigIntSquarer(exponent);
@@ -453,6 +475,7 @@ describe("both stages of P-1", () => {
 		const plan = chooseStageTwo(from, b2, slots)!;
 		const orders = sophieGermainPrimes(b1, 1_000);
 		expect(orders.filter((order) => 13 * 13 * order <= b2).length).toBeGreaterThan(1);
+
 		for (const order of orders) {
 			const [base, start] = [baseFor(plan.method, order), residueBytes(1n, 2 * order)];
 			const stage = new StageTwo({ squarer: new BigIntSquarer(2 * order), base, plan, b1, from, b2, start });
@@ -502,8 +525,11 @@ describe("both stages of P-1", () => {
 			1000,
 			2 ** 40,
 		);
+
 		let primes = 0;
-		for (let number = 1001; number <= done + 2 * pairing.reach; number++) if (isPrime(number)) primes++;
+		for (let number = 1001; number <= done + 2 * pairing.reach; number++) {
+			if (isPrime(number)) primes++;
+		}
 		expect(primes).toBe(point.iteration + 1);
 	});
 
@@ -544,11 +570,13 @@ function referencePMinusOne(exponent: number, { b1, b2 }: Bounds): bigint {
 		for (const bit of by.toString(2)) result = (result * result * (bit === "1" ? base : 1n)) % modulus;
 		return result;
 	};
+
 	const first = power(3n, 2n * BigInt(exponent) * leastCommonMultiple(b1));
 	let product = first - 1n;
 	for (let prime = b1 + 1; prime <= b2; prime++) {
 		if (isPrime(prime)) product = (product * (power(first, BigInt(prime)) - 1n + modulus)) % modulus;
 	}
+
 	return gcd(product, modulus);
 }
 

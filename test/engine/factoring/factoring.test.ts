@@ -27,20 +27,27 @@ describe("the stored progress of P-1", () => {
 		// for every instance.
 		let ms = 0;
 		setClock(() => (ms += 5));
-		onTestFinished(() => void vi.restoreAllMocks());
+		onTestFinished(() => {
+			vi.restoreAllMocks();
+		});
+
 		const first = new Factoring(factoringOptions());
 		const bounds = await first.chooseBounds(exponent, 500);
 		expect(bounds.b1).toBeGreaterThan(10_000);
 		expect(bounds.b2).toBeGreaterThan(10 * bounds.b1);
+
 		const costs = new CostModel();
 		costs.recordResult({ ...RESULT, exponent, iterations: exponent, seconds: 0.03 * exponent });
+
 		const second = new Factoring({ ...factoringOptions(), costs });
 		expect(
 			await new Factoring({ ...factoringOptions(), dataDir: null, costs }).chooseBounds(exponent, 500),
 		).not.toEqual(bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual(bounds);
+
 		await second.recordBounds(exponent, bounds);
 		expect(await second.chooseBounds(exponent, 500)).toEqual({ b1: 0, b2: 0 });
+
 		await second.removeProgress(exponent);
 		expect(await second.chooseBounds(exponent, 500)).not.toEqual({ b1: 0, b2: 0 });
 	});
@@ -54,6 +61,7 @@ it("plans a few percent of the time that a factor saves on a graphics card", () 
 		const stages = usual.withDepth({ testSeconds, isTrialOnly }).estimateStages(exponent, 24);
 		return stages.map(([, seconds]) => seconds / testSeconds);
 	};
+
 	const [trial = 0, stageOne = 0, stageTwo = 0] = sharesWith(false);
 	expect(Math.min(trial, stageOne)).toBeGreaterThan(0.001);
 	expect(trial + stageOne + stageTwo).toBeLessThan(0.05);
@@ -68,6 +76,7 @@ it("chooses lower bounds for P-1 after deeper trial factoring elsewhere, and no 
 		await factoring.recordElsewhere(exponent, { bits, b1: 0, b2: 0 });
 		return factoring.chooseBounds(exponent, 50);
 	};
+
 	const [usual, deep] = [await boundsAfter(0), await boundsAfter(84)];
 	expect(deep.b1).toBeLessThan(usual.b1);
 	expect(deep.b2).toBeGreaterThan(deep.b1);
@@ -80,8 +89,10 @@ it("searches as far on a machine that needs four times as long for everything", 
 	const limitAt = (slowness: number): number => {
 		const costs = new CostModel();
 		costs.recordResult({ ...RESULT, exponent, iterations: exponent, seconds: 200 * slowness });
+
 		let ms = 0;
 		setClock(() => (ms += 10 * slowness));
+
 		const limit = new Factoring({ ...factoringOptions(), costs }).trialLimit(exponent);
 		vi.restoreAllMocks();
 		return limit;
@@ -127,6 +138,7 @@ describe("a range of factors", () => {
 		await factoring.recordElsewhere(exponent, { bits: 60, b1: 100, b2: 0 });
 		expect(await factoring.trialFactor({ exponent, toK: 9000 }, signal)).toBeUndefined();
 		expect((await factoring.chooseBounds(exponent, 500)).b1).toBeGreaterThan(10_000);
+
 		await factoring.recordElsewhere(exponent, { bits: 55, b1: 1_000_000, b2: 0 });
 		expect(await factoring.chooseBounds(exponent, 500)).toEqual({ b1: 0, b2: 0 });
 		await factoring.removeProgress(exponent);
@@ -140,12 +152,14 @@ describe("a range of factors", () => {
 		// A fake clock: the stop comes late enough for the progress to be saved, but too early to count
 		// as a suspension of the machine.
 		setClock(() => ms);
+
 		const found = new Factoring(factoringOptions()).trialFactor(range, stop.signal, (k) => {
 			reached = k;
 			ms += 2_000;
 			stop.abort();
 		});
 		await expect(found).rejects.toThrow("aborted");
+
 		const again = new AbortController();
 		let first = 0;
 		const resumed = new Factoring(factoringOptions()).trialFactor(range, again.signal, (k) => {
@@ -154,6 +168,7 @@ describe("a range of factors", () => {
 			again.abort();
 		});
 		await expect(resumed).rejects.toThrow("aborted");
+
 		vi.restoreAllMocks();
 		expect(first).toBeGreaterThan(reached);
 	});
@@ -174,8 +189,10 @@ describe("the progress file of factoring", { tags: "quick" }, () => {
 		const exponent = 5_000_077;
 		const factoring = new Factoring(factoringOptions());
 		await factoring.recordBounds(exponent, { b1: 300, b2: 9_000 });
+
 		const good = await readFile(pathOf(exponent), "latin1");
 		expect((await factorBelow(exponent, 2)).warnings).toEqual([]);
+
 		for (let at = 0; at < good.length - 1; at++) {
 			await writeFile(pathOf(exponent), `${good.slice(0, at)}${good[at] === "7" ? "8" : "7"}${good.slice(at + 1)}`);
 			expect((await factorBelow(exponent, 2)).warnings, `byte ${at}`).toEqual([
@@ -188,6 +205,7 @@ describe("the progress file of factoring", { tags: "quick" }, () => {
 		await mkdir(join(dataDir, "tests"), { recursive: true });
 		await writeFile(pathOf(1_000_003), '{"exponent":1000003,"tried":1059717120}\n');
 		expect(await factorBelow(1_000_003, 562_948_265)).toEqual({ factor: undefined, warnings: [], isTriedAgain: false });
+
 		// P-1 without a second stage, which is done.
 		await writeFile(pathOf(1_500_073), '{"exponent":1500073,"tried":2147483648,"b1":13000,"b1Done":true,"b2":0}\n');
 		expect(await factorBelow(1_500_073, 2_147_483_648)).toEqual({
@@ -195,8 +213,10 @@ describe("the progress file of factoring", { tags: "quick" }, () => {
 			warnings: [],
 			isTriedAgain: false,
 		});
+
 		const factoring = new Factoring(factoringOptions());
 		expect(await factoring.chooseBounds(1_500_073, 500)).toEqual({ b1: 0, b2: 0 });
+
 		// The factor 30586418411057 has k = 61169656.
 		await writeFile(pathOf(250_013), '{"exponent":250013,"tried":"91169656"}\n');
 		const { factor, warnings } = await factorBelow(250_013, 70_000_000);

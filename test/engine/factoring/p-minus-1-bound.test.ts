@@ -42,6 +42,7 @@ describe("the choice of bounds for P-1", () => {
 			all++;
 			if (primePowers(BigInt(k)).every(([prime]) => prime <= 300n)) smooth++;
 		}
+
 		const expected = dickman((Math.log2(130_000) - 1.25) / Math.log2(300));
 		expect(smooth / all / expected).toBeGreaterThan(0.85);
 		expect(smooth / all / expected).toBeLessThan(1.2);
@@ -53,6 +54,7 @@ describe("the choice of bounds for P-1", () => {
 		const exponents = Array.from({ length: toExponent - fromExponent }, (_, i) => fromExponent + i).filter(
 			isPrime,
 		).length;
+
 		const exponent = (fromExponent + toExponent) / 2;
 		const expectedFactorsAbove = (k: number, bounds: Bounds): number =>
 			-Math.log1p(-factorProbability({ exponent, factoredBits: Math.log2(2 * k * exponent), ...bounds }));
@@ -95,11 +97,13 @@ describe("the choice of bounds for P-1", () => {
 				expect(rising).toEqual(rising.toSorted((a, b) => a - b));
 			}
 			expect(bounds[0]?.b1).toBeGreaterThan(1_000);
+
 			const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) =>
 				factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }),
 			);
 			expect(probabilities).toEqual(probabilities.toSorted((a, b) => a - b));
 			expect(probabilities[3]).toBeLessThan(1);
+
 			const deeper = [60, 65, 70, 75].map((factoredBits) =>
 				factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }),
 			);

@@ -22,6 +22,7 @@ it("covers all primes in the end, and after each giant step those that it report
 				expect(smallest).toBeGreaterThan(coveredUpTo);
 				m += step;
 			}
+
 			expect([...missing]).toEqual([]);
 		}),
 	);

@@ -34,6 +34,7 @@ it("skips P-1 before a short test, unless it is requested", async () => {
 	const { factoring } = context;
 	expect(await factoring.chooseBounds(185_021, 100)).toEqual({ b1: 0, b2: 0 });
 	expect((await factoring.chooseBounds(300_007, 100)).b1).toBeGreaterThan(0);
+
 	const search = { method: "P-1", b1: "auto", factoredBits: 0, testsSaved: 200 } as const;
 	expect((await searchFactor({ exponent: 1_277, search }, context)).b1).toBeGreaterThan(0);
 });

@@ -19,6 +19,7 @@ describe("the exponent of stage 1", () => {
 	it("is resumed at the right bit from every save of earlier versions, which used sliding windows", () => {
 		const [exponent, window] = [2203, 4];
 		const power = stageOneExponent(exponent, 60);
+
 		const modulus = (1n << BigInt(exponent)) - 1n;
 		const squarer = new BigIntSquarer(exponent);
 		for (let iteration = 0; iteration <= power.length - window; iteration++) {
@@ -26,6 +27,7 @@ describe("the exponent of stage 1", () => {
 			const { iterations, state } = convertOldSave(save, power, squarer);
 			expect(iterations).toBe(power.length - 1);
 			expect(state.current.iteration).toBe(iteration + window - 1);
+
 			squarer.load(1n);
 			squarer.raise(Uint8Array.from(power.slice(0, iteration + window), Number));
 			expect(state.current.residue).toEqual(residueBytes(squarer.read() % modulus, exponent));
@@ -51,6 +53,7 @@ function oldSave({
 }) {
 	const squarer = new BigIntSquarer(exponent);
 	squarer.load(3n ** BigInt(`0b${power.slice(0, window)}`));
+
 	let next = power.indexOf("1", window);
 	for (let index = window; index < window + iteration; index++) {
 		squarer.square(1);
@@ -59,6 +62,7 @@ function oldSave({
 		squarer.multiply(squarer.digitsOf(3n ** BigInt(`0b${power.slice(next, end)}`)));
 		next = power.indexOf("1", end);
 	}
+
 	const point = { iteration, shift: 0, residue: squarer.readBytes() };
 	const history = { seconds: 1, errors: 0, roundOff: 0 };
 	return {

@@ -47,9 +47,11 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		const random = seeded(7);
 		for (const test of each.tests) {
 			const { bits: largest, minBits } = test;
+
 			// Below 30 bits, a neighbour in the tested group of candidates may be a divisor too.
 			const smallest = minBits === undefined ? 30 : minBits + 1;
 			const sizes = Array.from({ length: largest - smallest + 1 }, (_, i) => smallest + i);
+
 			// Many at the edges, where an intermediate result would first be too long for a double.
 			const atEdges = Array.from({ length: 150 }, () => [smallest, largest]).flat();
 			for (const bits of [...sizes, ...atEdges]) {
@@ -72,6 +74,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 			for (let round = 0; round < 400; round++) {
 				const bits = round % 2 === 0 ? test.bits : smallest + Math.floor(random() * (test.bits + 1 - smallest));
 				const { factor } = oddDivisor(bits, random);
+
 				// The divisor is the last of 64 candidates and almost twice the first, or it is the first
 				// and the last is almost twice as large.
 				const index = bits === test.bits || round % 4 === 1 ? 63 : 0;
@@ -105,6 +108,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 	it("finds a factor exactly if division finds one", { tags: "long" }, async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {
 			if (!isPrime(exponent)) continue;
+
 			const maxK = 3000;
 			const toK = Math.min(maxK, Math.floor(2 ** Math.min(50, exponent / 2) / (2 * exponent)) + 1);
 			const found = await find(exponent, 1, toK, each);

@@ -49,6 +49,7 @@ async function countMistakes(kernel: FactorKernel): Promise<number> {
 		mistakes++;
 		print(`WRONG: ${kernel.name}, ${line}`);
 	};
+
 	const { fromExponent, toExponent, largestK, factors } = knownFactors();
 	const known = new Set(factors.map(({ exponent }) => exponent));
 	for (let exponent = fromExponent; exponent <= toExponent; exponent++) {
@@ -57,6 +58,7 @@ async function countMistakes(kernel: FactorKernel): Promise<number> {
 		const factor = await findFactor({ ...range, kernel, onTried: () => {}, pause: () => Promise.resolve() });
 		expect((factor !== undefined) === known.has(exponent), `M${exponent}: ${factor ?? "nothing"}`);
 	}
+
 	const random = seeded(1);
 	for (let i = 0; i < DIVISORS; i++) {
 		const test = kernel.tests[i % kernel.tests.length] as FactorTest;
@@ -70,6 +72,7 @@ async function countMistakes(kernel: FactorKernel): Promise<number> {
 			`${test.name}: ${row.factor}, 2^${row.exponent - 1} - 1`,
 		);
 	}
+
 	print(`${kernel.name}: ${mistakes} mistakes in trial factoring`);
 	return mistakes;
 }

@@ -22,11 +22,14 @@ export function targetsOnDisk(dataDir: string, hasOldSaves: boolean): Target[] {
 				if (bytes.length > 2 * DIGEST_BYTES) writeFileSync(path, change(bytes, random));
 			},
 		});
+
 		const targets = [target("", flipInFile)];
 		if (/\.(save|stage|residue)$/.test(name)) targets.push(target(", before its SHA-256", flipBeforeDigest));
+
 		if (hasOldSaves && name.endsWith("-prp.save")) {
 			targets.push(target(" of version 1.1.0", (bytes, random) => flipBeforeDigest(asOldSave(bytes), random)));
 		}
+
 		return targets;
 	});
 }

@@ -92,6 +92,7 @@ export class FaultyRuns {
 			pick(pick([...Map.groupBy(list, nameOf).values()]));
 		const flipAt = pickByName([...moments.keys()], (index) => moments[index]!);
 		const isOnDisk = random() < 0.25;
+
 		// A damaged file matters most if the process ends before it writes the next one.
 		const stopAt = isOnDisk ? flipAt + 1 : Math.floor(random() * 2 * moments.length);
 		const isKill = isOnDisk || random() < 0.5;
@@ -106,10 +107,12 @@ export class FaultyRuns {
 				target?.flip(random);
 				if (target !== undefined) fault = `${target.name} at "${moment}"`;
 			}
+
 			if (count++ === stopAt) this.#stop(isKill);
 			if (count > MAX_REPETITIONS * moments.length) throw new Error("it does not end");
 		});
 		if (count > MAX_REPETITIONS * moments.length) return { fault, ...outcome, end: "wrong" };
+
 		return { fault, ...outcome };
 	}
 
@@ -122,12 +125,14 @@ export class FaultyRuns {
 		const random = seeded(seed);
 		const starts = [...(await this.#momentsOf(scenario)).entries()].filter(([, moment]) => from.test(moment));
 		const [start] = starts[Math.floor(random() * starts.length)]!;
+
 		const isOnDisk = target.source.startsWith("^file");
 		let fault: string | undefined;
 		let count = 0;
 		const outcome = await this.#work(scenario, seed, (moment) => {
 			if (count === start && (isOnDisk || stops)) this.#stop(false);
 			if (count++ < start || fault !== undefined || !at.test(moment)) return;
+
 			const all = isOnDisk ? targetsOnDisk(this.#dataDir, true) : this.#watcher.targets({ hasAllNames: true });
 			const targets = all.filter(({ name }) => target.test(name));
 			const chosen = targets[Math.floor(random() * targets.length)];
@@ -160,6 +165,7 @@ export class FaultyRuns {
 		Math.random = seeded(seed + 1);
 		rmSync(this.#dataDir, { recursive: true, force: true });
 		mkdirSync(this.#dataDir);
+
 		const open = new Map(scenario.orders(this.#dataDir).entries());
 		const log: string[] = [];
 		const mistakes: string[] = [];
@@ -172,16 +178,19 @@ export class FaultyRuns {
 				}
 				if (report.type !== "result") continue;
 				const result: WorkResult | undefined = checkResult(open.get(report.id)!, report.result);
-				if (result === undefined) log.push("the pool refuses the result");
-				else {
+				if (result === undefined) {
+					log.push("the pool refuses the result");
+				} else {
 					mistakes.push(...[mistakeIn(result, scenario.expected()[report.id]!) ?? []].flat());
 					open.delete(report.id);
 				}
 			}
 		}
+
 		const details = [...mistakes, ...log].join("; ");
 		if (mistakes.length > 0) return { end: "wrong", details };
 		if (isWithheld || open.size > 0) return { end: "withheld", details };
+
 		return { end: log.length > 0 ? "repaired" : "unaffected", details };
 	}
 
@@ -194,14 +203,17 @@ export class FaultyRuns {
 		this.#capabilities ??= await findCapabilities(SETTINGS, (line) => log.push(line));
 		this.#tasks = new Tasks();
 		for (const [id, order] of orders) this.#tasks.add(id, structuredClone(order));
+
 		const reports: Report[] = [];
 		const send = (report: Report): void => {
 			if (report.type === "log") log.push(report.line);
 			if (report.type === "result") this.#watcher.see("result", report.result);
 			if (!this.#isKilled) reports.push(structuredClone(report));
 		};
+
 		this.#watcher.forget();
 		this.#watcher.onMoment = onMoment;
+
 		const run = createOrderRunner(
 			{ ...SETTINGS, dataDir: hasFolder ? this.#dataDir : null },
 			this.#capabilities,
@@ -211,10 +223,12 @@ export class FaultyRuns {
 		);
 		await run().catch((error: unknown) => log.push(`the process dies: ${String(error)}`));
 		this.#watcher.onMoment = undefined;
+
 		if (this.#isKilled) {
 			rmSync(this.#dataDir, { recursive: true });
 			renameSync(this.#copy, this.#dataDir);
 		}
+
 		this.#isKilled = false;
 		return reports;
 	}

@@ -43,6 +43,7 @@ process.exitCode = hasPassed ? 0 : 1;
 async function injectAtRandom(): Promise<boolean> {
 	const scenarios = SCENARIOS.filter(({ group }) => group === values.group);
 	if (scenarios.length === 0) throw new Error("--group takes PRP, LL or P-1");
+
 	const totals = { unaffected: 0, repaired: 0, withheld: 0, wrong: 0 };
 	let hasFailed = false;
 	const first = Number(values.seed);
@@ -51,9 +52,11 @@ async function injectAtRandom(): Promise<boolean> {
 		const outcome = await runs.run(scenario, seed);
 		totals[outcome.end]++;
 		hasFailed ||= outcome.end === "wrong" && (values.group === "PRP" || outcome.fault.includes(".tables"));
+
 		const isShown = values.verbose || outcome.end === "wrong" || outcome.end === "withheld";
 		if (isShown) console.log(JSON.stringify({ seed, scenario: scenario.name, ...outcome }));
 	}
+
 	console.log(JSON.stringify({ totals }));
 	return !hasFailed;
 }
@@ -62,11 +65,13 @@ async function injectAimed(): Promise<boolean> {
 	let hasFailed = false;
 	for (const [name, protection] of Object.entries(PROTECTIONS)) {
 		if (removed !== undefined && protection !== removed) continue;
+
 		const scenario = SCENARIOS.find((each) => each.name === protection.scenario)!;
 		const outcomes = [];
 		for (let seed = 1; seed <= (protection.runs ?? 3); seed++) {
 			outcomes.push(await runs.runAimed(scenario, protection, seed));
 		}
+
 		const bad = outcomes.find(({ end }) => end === "wrong" || end === "withheld");
 		const isNoticed = outcomes.some(({ details }) => protection.message.test(details));
 		let failure = isNoticed ? undefined : "no run has noticed its fault";
@@ -74,5 +79,6 @@ async function injectAimed(): Promise<boolean> {
 		console.log(JSON.stringify({ protection: name, failure }));
 		hasFailed ||= failure !== undefined;
 	}
+
 	return !hasFailed;
 }

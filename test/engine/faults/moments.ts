@@ -92,12 +92,14 @@ export class Watcher {
 
 function* targetsIn(name: string, value: unknown, seen: Set<unknown>, depth: number): Generator<Target> {
 	if (typeof value !== "object" || value === null || seen.has(value) || depth > MAX_DEPTH) return;
+
 	seen.add(value);
 	if (ArrayBuffer.isView(value)) {
 		const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
 		if (bytes.length > 0) yield { name, flip: (random) => flipBit(bytes, random) };
 		return;
 	}
+
 	// Most of a transform's memory is unused, and zero. Its tables are also targets of their own.
 	if ("$memory" in value && value.$memory instanceof DataView) {
 		const bytes = Buffer.from(value.$memory.buffer);
@@ -105,13 +107,22 @@ function* targetsIn(name: string, value: unknown, seen: Set<unknown>, depth: num
 		yield* targetsIn(`${name}.tables`, Reflect.get(value, "$tables"), seen, 0);
 		return;
 	}
+
 	for (const [key, field] of value instanceof Map ? value : Object.entries(value)) {
 		if (NOT_STATE.test(key) || EXHAUSTS_MEMORY.test(key)) continue;
 		const isElement = Array.isArray(value) || value instanceof Map;
 		const path = isElement ? `${name}[]` : `${name}.${key.replace("$", "")}`;
 		const flipped = flipperFor(field);
-		if (flipped !== undefined) yield { name: path, flip: (random) => void Reflect.set(value, key, flipped(random)) };
-		else yield* targetsIn(path, field, seen, depth + 1);
+		if (flipped !== undefined) {
+			yield {
+				name: path,
+				flip: (random) => {
+					Reflect.set(value, key, flipped(random));
+				},
+			};
+		} else {
+			yield* targetsIn(path, field, seen, depth + 1);
+		}
 	}
 }
 

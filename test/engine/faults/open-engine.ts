@@ -45,12 +45,14 @@ export function openEngine(removal: readonly Edit[]): void {
 			const loaded = nextLoad(url, context);
 			const [, path] = url.split("/src/engine/");
 			if (path === undefined) return loaded;
+
 			let source = typeof loaded.source === "string" ? loaded.source : new TextDecoder().decode(loaded.source);
 			for (const [file, before, after] of [...SCALED_DOWN, ...SPED_UP, ...removal]) {
 				if (file !== path) continue;
 				if (!source.includes(before)) throw new Error(`${file} no longer contains: ${before}`);
 				source = source.replace(before, after);
 			}
+
 			return { ...loaded, source: source.replaceAll(/(?<=[.\s*])#(?=[a-z])/g, "$$") };
 		},
 	});

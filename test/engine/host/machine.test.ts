@@ -21,6 +21,7 @@ it("the engine's clock stands still while the machine sleeps, or the process is 
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	const before = after(0.06);
 	expect(after(8 * 3_600) - before).toBeCloseTo(0);
+
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	expect(after(300) - before).toBeCloseTo(120);
 	expect(after(0.06) - before).toBeCloseTo(120.06);
@@ -31,6 +32,7 @@ it("the engine's clock keeps running if busy programs let the process run only n
 	for (let i = 0; i < 2_000; i++) after(0.06);
 	after(20);
 	const before = after(0.001);
+
 	for (let i = 0; i < 30; i++) {
 		after(20 + i / 10);
 		for (let j = 0; j < 6; j++) after(0.001);

@@ -46,6 +46,7 @@ describe("the greatest common divisor", () => {
 			while (short !== 0n) [long, short] = [short, long % short];
 			expect(gcd(a, b)).toBe(long);
 		}
+
 		expect(gcd(0n, 7n)).toBe(7n);
 		expect(gcd(7n, 0n)).toBe(7n);
 		expect(gcd(1n, 1n)).toBe(1n);
@@ -91,5 +92,6 @@ function binaryJacobi(value: bigint, modulus: bigint): number {
 		if (a % 4n === 3n && n % 4n === 3n) sign = -sign;
 		[a, n] = [n % a, a];
 	}
+
 	return n === 1n ? sign : 0;
 }

@@ -83,6 +83,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 			squarer.load(3n ** 1_000n);
 			squarer.square(13);
 			squarer.keep(0);
+
 			squarer.square(1);
 			squarer.keep(1);
 			squarer.sumProducts([{ to: 0, products: [[0, 1, 0]], minus: [1] }]);
@@ -124,6 +125,7 @@ test.each(laneVariants)(
 	({ name, lanes }) => {
 		const seed = SEED;
 		const random = seeded(seed);
+
 		for (const length of LENGTHS.filter((words) => words <= 16_384)) {
 			const triesAllShapes = length <= 1280 || length === 2304 || length === 4096;
 			for (const shape of triesAllShapes ? shapesFor(length, lanes, true) : [defaultShape(length, name)]) {
@@ -131,22 +133,26 @@ test.each(laneVariants)(
 				const squarer = new LaneSquarer({ exponents, shape, kernel: name });
 				const references = exponents.map((exponent) => new BigIntSquarer(exponent));
 				const context = `seed ${seed}, ${name}, p = ${exponents.join(" ")}, ${JSON.stringify(shape)}`;
+
 				const starts = exponents.map((exponent) => randomBelow(exponent, random));
 				const shifts = exponents.map((exponent) => Math.floor(random() * exponent));
 				const bytes = starts.map((start, i) => residueBytes(start, exponents[i] ?? 0));
 				squarer.load(bytes);
 				references.forEach((reference, i) => reference.load(starts[i] ?? 0n));
 				expect(squarer.read(), `${context}: load and read`).toEqual(bytes);
+
 				squarer.square(2);
 				const ends = squarer.squareMinusTwo(3, shifts);
 				for (const reference of references) reference.square(2);
 				expect(ends, `${context}: shifts`).toEqual(
 					references.map((reference, i) => reference.squareMinusTwo(3, shifts[i] ?? 0)),
 				);
+
 				// Comparing the arrays themselves would take many minutes to print their difference.
 				const firstWrongLane = (): number =>
 					squarer.read().findIndex((residue, i) => Buffer.compare(residue, references[i].readBytes()) !== 0);
 				expect(firstWrongLane(), context).toBe(-1);
+
 				squarer.multiplyByWords(squarer.readWords());
 				for (const reference of references) reference.square(1);
 				expect(firstWrongLane(), `${context}: product`).toBe(-1);
@@ -177,28 +183,35 @@ function checkAgainstBigInt(
 	const bitsPerWord = 7 + 12 * random();
 	const exponent = 2 * Math.floor((bitsPerWord * shape.length) / 2) + 1;
 	const reference = new BigIntSquarer(exponent);
+
 	const squarer = new TransformSquarer({ exponent, shape, kernel, threads, slots: 2 });
 	const context = `seed ${seed}, ${kernel}, p = ${exponent}, ${JSON.stringify(shape)}, ${threads} threads`;
 	const start = randomBelow(exponent, random);
 	const factor = randomBelow(exponent, random);
 	let shift = Math.floor(random() * exponent);
 	for (const each of [squarer, reference]) each.load(factor);
+
 	const factors = [squarer.save(), reference.save()] as const;
 	for (const each of [squarer, reference]) each.load(start);
 	expect(squarer.read(), `${context}: load and read`).toBe(start);
+
 	for (const each of [squarer, reference]) each.square(3);
 	expect(squarer.read(), `${context}: square`).toBe(reference.read());
+
 	for (const each of [squarer, reference]) each.raise(Uint8Array.of(1, 1, 0, 1));
 	expect(squarer.read(), `${context}: raise`).toBe(reference.read());
+
 	for (let round = 0; round < 2; round++) {
 		const end = squarer.squareMinusTwo(2, shift);
 		expect(end, `${context}: shift`).toBe(reference.squareMinusTwo(2, shift));
 		shift = end;
 	}
 	expect(squarer.read(), `${context}: squareMinusTwo`).toBe(reference.read());
+
 	squarer.multiply(factors[0]);
 	reference.multiply(factors[1]);
 	expect(squarer.read(), `${context}: multiply`).toBe(reference.read());
+
 	// Slots hold factors, and the difference of two is a factor too.
 	const slotted = [squarer, reference].map((each) => {
 		const saved = each.save();
@@ -207,6 +220,7 @@ function checkAgainstBigInt(
 		each.keep(1);
 		each.restore(saved);
 		each.multiplyByKept(1);
+
 		// A factor remains valid after other multiplications.
 		each.multiply(each === squarer ? factors[0] : factors[1]);
 		each.multiplyByKept(1);
@@ -218,6 +232,7 @@ function checkAgainstBigInt(
 	expect(slotted[0], `${context}: slots`).toBe(slotted[1]);
 	expect(squarer.takeRoundOff(), context).toBeGreaterThan(0);
 	expect(squarer.takeRoundOff(), context).toBe(0);
+
 	squarer.close();
 	squarer.close();
 }
@@ -228,10 +243,13 @@ test("constants are loaded before interleaved operations that use them", { tags:
 		const value = e.load("pointer");
 		e.interleave([2, 3, 5].map((factor) => () => e.mul(value, e.constant(factor))));
 	});
+
 	const defined = new Set<string>();
 	for (const item of e.description().items) {
 		if (typeof item === "string") continue;
-		if (item.kind === "operation") for (const name of item.operands) expect(defined).toContain(name);
+		if (item.kind === "operation") {
+			for (const name of item.operands) expect(defined).toContain(name);
+		}
 		if ("target" in item) defined.add(item.target);
 	}
 	expect(defined.size).toBe(7);

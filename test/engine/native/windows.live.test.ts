@@ -112,11 +112,13 @@ it(
 		const { bytes, functions } = compileModule(SOURCE, AVX2);
 		const file = join(folder, "library.dll");
 		writeFileSync(file, dynamicLinkLibrary(bytes, functions));
+
 		const lines = spawnSync("objdump", ["-p", file], { encoding: "utf8" }).stdout.split("\n");
 		const column = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
 		const addresses = column(/\+base\[ *\d+\] +([0-9a-f]+) Export RVA/).map((address) => Number.parseInt(address, 16));
 		const names = column(/^\t\[ *\d+\] ([a-z_]\w*)$/);
 		expect(names).toEqual(functions.map(({ name }) => name).toSorted());
+
 		const offsets = new Map(functions.map(({ name, offset }) => [name, offset]));
 		expect(addresses.map((address) => address - 4096)).toEqual(names.map((name) => offsets.get(name)));
 	},

@@ -10,6 +10,7 @@ import { lengthFor } from "../../../src/engine/squaring/lengths.ts";
 function groupsOf(exponents: readonly number[], prp: readonly number[] = []): readonly (readonly number[])[] {
 	const tasks = new Tasks();
 	const arriving = [...exponents];
+
 	const groups: number[][] = [];
 	for (;;) {
 		const exponent = arriving.shift();
@@ -18,6 +19,7 @@ function groupsOf(exponents: readonly number[], prp: readonly number[] = []): re
 			const [task] = tasks.inState("waiting");
 			Object.assign(task!, { state: "grouping", transformLength: lengthFor(exponent) });
 		}
+
 		const group = chooseGroup(tasks.inState("grouping") as readonly TestTask[], 4, exponent !== undefined);
 		if (group.length > 0) groups.push(group.map(({ id }) => id));
 		else if (exponent === undefined) return groups;

@@ -39,9 +39,13 @@ const LONG_RUN = { exponent: 1_001_467, iterations: 10_000, res64: "9136554E4718
 
 const children: ChildProcess[] = [];
 beforeAll(() => {
-	const onSpawn = (message: unknown): void => void children.push((message as { process: ChildProcess }).process);
+	const onSpawn = (message: unknown): void => {
+		children.push((message as { process: ChildProcess }).process);
+	};
 	subscribe("child_process", onSpawn);
-	return () => void unsubscribe("child_process", onSpawn);
+	return () => {
+		unsubscribe("child_process", onSpawn);
+	};
 });
 
 describe("the pool", () => {
@@ -98,6 +102,7 @@ describe("the pool", () => {
 				for (const result of results) {
 					expect(result.prime, `M${result.exponent}`).toBe(MERSENNE_EXPONENTS.includes(result.exponent));
 					if (!("factor" in result)) continue;
+
 					const factor = BigInt(result.factor);
 					const number = (1n << BigInt(result.exponent)) - 1n;
 					expect(factor).toBeGreaterThan(1n);
@@ -129,6 +134,7 @@ describe("the pool", () => {
 		const onOverall = (): void => {
 			if (seen.push(pool.cpuSeconds()) === 3) stop.abort();
 		};
+
 		await expect(pool.test(3_000_017, { kind: "LL", signal: stop.signal, onOverall })).rejects.toHaveProperty(
 			"name",
 			"AbortError",
@@ -151,6 +157,7 @@ describe("the pool", () => {
 			},
 		});
 		await expect(stopped).rejects.toBe(reason);
+
 		/** Starts the test again, and aborts it at its first report. */
 		const firstReport = async (): Promise<TestProgress | undefined> => {
 			const abort = new AbortController();
@@ -163,6 +170,7 @@ describe("the pool", () => {
 			return reports[0];
 		};
 		expect((await firstReport())?.resumedAt).toBeGreaterThanOrEqual(reached);
+
 		const tests = join(dataDir, "tests");
 		for (const name of await readdir(tests)) await writeFile(join(tests, name), "gone");
 		expect((await firstReport())?.resumedAt).toBe(0);
@@ -181,6 +189,7 @@ describe("the pool", () => {
 		const onProgress = ({ exponent }: TestProgress): void => {
 			if (started.add(exponent).size === 2) stop.abort(reason);
 		};
+
 		const long = pool.test(1_000_003, { iterations: MANY_ITERATIONS, signal: stop.signal });
 		const short = [85_009, 85_021, 85_027, 85_037, 85_049, 85_061, 85_081, 85_087].map((exponent) =>
 			pool.test(exponent, { factorFirst: false, signal: stop.signal, onProgress }),
@@ -201,8 +210,11 @@ describe("the pool", () => {
 		const onProgress = ({ iteration }: { readonly iteration: number }): void => {
 			if (iteration < 1000) return;
 			aborts[0]?.abort(reason);
-			if (ended.length > 0) for (const abort of aborts) abort.abort(reason);
+			if (ended.length > 0) {
+				for (const abort of aborts) abort.abort(reason);
+			}
 		};
+
 		const tests = exponents.map(async (exponent, i) => {
 			const signal = aborts[i]!.signal;
 			await expect(pool.test(exponent, { factorFirst: false, signal, onProgress })).rejects.toBe(reason);
@@ -214,6 +226,7 @@ describe("the pool", () => {
 		expect((await readdir(join(dataDir, "tests"))).filter((name) => name.endsWith("-ll.save")).length).toBeGreaterThan(
 			1,
 		);
+
 		const resumed: number[] = [];
 		const [, second = 0] = exponents;
 		const unthrottled = await startEngine({ dataDir, workers: 1 });
@@ -236,11 +249,14 @@ describe("the pool", () => {
 			// Waits until even the longest test has passed a tenth.
 			if (iteration > Math.max(...exponents) / 10) stop.abort();
 		};
+
 		const options = {
 			factorFirst: false,
 			signal: stop.signal,
 			onProgress,
-			onOverall: (progress: OverallProgress) => void overall.push(progress),
+			onOverall: (progress: OverallProgress) => {
+				overall.push(progress);
+			},
 		};
 		await Promise.allSettled(exponents.map((exponent) => pool.test(exponent, options)));
 		expect(stop.signal.aborted).toBe(true);
@@ -260,6 +276,7 @@ describe("the pool", () => {
 				for (const pid of computeProcesses()) process.kill(pid, "SIGKILL");
 			},
 		});
+
 		// The tests queued behind it must not be lost either.
 		const others = [1279, 1283].map((exponent) => pool.test(exponent));
 		expect(residueOf(await result)).toBe("DB4CA1FAD1C3E276");
@@ -277,16 +294,21 @@ describe("the pool", () => {
 		"logs the end of a stopped process only if its job goes on: it %s, and the parent will %s",
 		async ([state, next]) => {
 			vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
-			onTestFinished(() => void vi.useRealTimers());
+			onTestFinished(() => {
+				vi.useRealTimers();
+			});
+
 			const pool = await startEngine({ dataDir, workers: 1, ...SLOW });
 			const stop = new AbortController();
 			const { promise: progress, resolve: onProgress } = Promise.withResolvers<TestProgress>();
+
 			const started = children.length;
 			const options = { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress };
 			pool.test(LONG_RUN.exponent, options).catch(() => {});
 			while (children.length === started) await setImmediate();
 			if (state === "is testing") await progress;
 			children.at(-1).kill("SIGTERM");
+
 			await once(children.at(-1), "exit");
 			await setImmediate();
 			if (next === "close") await pool.close();
@@ -300,14 +322,19 @@ describe("the pool", () => {
 		const pool = await startEngine({ dataDir, workers: 1, saveEverySeconds: 0, saveBytesPerDay: 1e15 });
 		const killed = new Set<number>();
 		const reported = new Set<number>();
+
 		// Each process is known by the iteration from which it resumed. It saves after its first report, so
 		// it has made progress by its second one.
 		const onProgress = ({ resumedAt }: TestProgress): void => {
 			if (killed.size === 7 || killed.has(resumedAt)) return;
-			if (!reported.has(resumedAt)) return void reported.add(resumedAt);
+			if (!reported.has(resumedAt)) {
+				reported.add(resumedAt);
+				return;
+			}
 			killed.add(resumedAt);
 			for (const pid of computeProcesses()) process.kill(pid, "SIGKILL");
 		};
+
 		const { exponent, iterations, res64 } = LONG_RUN;
 		expect(residueOf(await pool.test(exponent, { iterations, onProgress }))).toBe(res64);
 		expect(log.filter((line) => line.includes("died"))).toHaveLength(7);
@@ -323,9 +350,11 @@ describe("the pool", () => {
 			if (costs.set(starts, progress.iterations).size === 1) process.kill(computeProcesses()[0]!, "SIGKILL");
 			else stop.abort();
 		};
+
 		const search = pool.factor(20_011, { method: "P-1", b1: 100, b2: 1e9 }, { signal: stop.signal, onProgress });
 		await expect(search).rejects.toHaveProperty("name", "AbortError");
 		expect(log).toEqual([expect.stringMatching(/died \(SIGKILL\).*--memory/)]);
+
 		// With fewer numbers in memory, the same stage costs more squarings.
 		const [before, after] = costs.values();
 		expect(after).toBeGreaterThan(before!);
@@ -335,7 +364,10 @@ describe("the pool", () => {
 		const pool = await startEngine({ dataDir, workers: 1 });
 		const stop = new AbortController();
 		const reports: OverallProgress[] = [];
-		const onOverall = (progress: OverallProgress): void => void (reports.push(progress) && stop.abort());
+		const onOverall = (progress: OverallProgress): void => {
+			if (reports.push(progress)) stop.abort();
+		};
+
 		const triedElsewhere = { bits: 80, b1: 5e6, b2: 0 };
 		await expect(pool.test(3_000_017, { triedElsewhere, signal: stop.signal, onOverall })).rejects.toHaveProperty(
 			"name",
@@ -352,8 +384,11 @@ describe("the pool", () => {
 		async () => {
 			const ready: KernelReport[] = [];
 			const onReady = (report: KernelReport): void => {
-				if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
+				if (ready.push(report) === 1) {
+					for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
+				}
 			};
+
 			const pool = await startEngine({ workers: 1, kernel: "native", onReady });
 			expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
 			expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
@@ -369,6 +404,7 @@ describe("the pool", () => {
 		const waiting = pool.test(86_243, { factorFirst: false, signal: abort.signal });
 		abort.abort(new Error("not wanted"));
 		await expect(waiting).rejects.toThrow("not wanted");
+
 		const closed = expect(running).rejects.toThrow("closed");
 		await pool.close();
 		await pool.close();
@@ -407,10 +443,12 @@ describe("the pool", () => {
 			from: 85,
 			bits: 85,
 		});
+
 		const worthwhile = await pool.factor(200_003, { method: "TF", from: 40 });
 		expect(worthwhile).toMatchObject({
 			bits: expect.toSatisfy((bits: number) => bits >= 40 && Number.isInteger(bits)),
 		});
+
 		const notWorthwhile = { method: "P-1", b1: "auto", factoredBits: 75, testsSaved: 1 } as const;
 		expect(await pool.factor(1_000_003, notWorthwhile)).toMatchObject({ method: "P-1", b1: 0, factor: null });
 		await expect(pool.factor(1009, { method: "TF", bits: 80 })).rejects.toThrow(EngineError);
@@ -431,6 +469,7 @@ describe("the pool", () => {
 			).rejects.toThrow("enough");
 			return shares[0] ?? 0;
 		};
+
 		const first = await firstReportedShare(2);
 		expect(first).toBeGreaterThan(0);
 		expect(await readdir(join(dataDir, "tests"))).toEqual(["M1000003-factoring.json"]);
@@ -459,21 +498,25 @@ describe("the pool", () => {
 		const pool = await startEngine({ workers: 1, throttle: 20, progressIntervalMs: PROGRESS_INTERVAL_MS });
 		const { promise: seen, resolve: see } = Promise.withResolvers<number>();
 		const stop = new AbortController();
+
 		// The start of a process is not throttled, so the measurement begins at its second report.
 		const spent: { readonly cpu: number; readonly at: number; readonly iteration: number }[] = [];
 		const onProgress = ({ iteration, msPerIteration }: TestProgress): void => {
 			spent.push({ cpu: pool.cpuSeconds(), at: performance.now() / 1_000, iteration });
 			if (spent.length === 5) see(msPerIteration);
 		};
+
 		const test = pool.test(LONG_RUN.exponent, { iterations: MANY_ITERATIONS, signal: stop.signal, onProgress });
 		const ms = await seen;
 		const [first, last] = [spent[1]!, spent[4]!];
 		// If this process stalls, reports arrive closer together than they were sent.
 		const seconds = Math.max(last.at - first.at, (3 * PROGRESS_INTERVAL_MS) / 1_000);
 		const share = (last.cpu - first.cpu) / seconds;
+
 		stop.abort(new Error("seen"));
 		await expect(test).rejects.toThrow("seen");
 		expect(share).toBeLessThan(0.6);
+
 		// With the pauses, an iteration takes about five times its processor time, or more on a busy
 		// machine.
 		const cpuMsPerIteration = (1_000 * (last.cpu - first.cpu)) / (last.iteration - first.iteration);
@@ -484,6 +527,7 @@ describe("the pool", () => {
 		const pool = await startEngine({ workers: 1, throttle: 10, progressIntervalMs: PROGRESS_INTERVAL_MS });
 		const unthrottled = await startEngine({ workers: 1 });
 		expect(pool.estimateSeconds(BIG)).toBeCloseTo(10 * unthrottled.estimateSeconds(BIG));
+
 		const stop = new AbortController();
 		const reports: { readonly at: number; readonly done: number; readonly secondsToGo: number }[] = [];
 		const onOverall = ({ done, secondsToGo }: OverallProgress): void => {
@@ -491,6 +535,7 @@ describe("the pool", () => {
 			if (reports.length >= 5 && done - reports[0]!.done > 0.05) stop.abort(new Error("seen"));
 		};
 		await expect(pool.test(BIG, { factorFirst: false, signal: stop.signal, onOverall })).rejects.toThrow("seen");
+
 		// Both figures come from the same interval, so the machine's speed and load cancel out.
 		const [first, last] = [reports[0], reports.at(-1)];
 		const byPace = ((last.at - first.at) * (1 - last.done)) / (last.done - first.done);
@@ -508,6 +553,7 @@ describe("the pool", () => {
 				.catch(() => {});
 			return { abort, progress: promise };
 		};
+
 		let tests = [374_587, 374_593].map(run);
 		for (let round = 0; round < 12; round++) {
 			const before = await Promise.all(tests.map(({ progress }) => progress));
@@ -524,6 +570,7 @@ describe("the pool", () => {
 		const abort = new AbortController();
 		const never = pool.test(5, { signal: abort.signal });
 		expect(pool.parallel).toBe(0);
+
 		abort.abort(new Error("gave up"));
 		await expect(never).rejects.toThrow("gave up");
 		expect(computeProcesses()).toEqual([]);

@@ -52,6 +52,7 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 		onProgress,
 		onOverall = () => {},
 	} = options;
+
 	const ends: string[] = [];
 	const tests = exponents.map((exponent, id): TestTask => ({
 		id,
@@ -72,8 +73,9 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 			slowdown: () => 1,
 			onWarning: (line) => expect.unreachable(line),
 		}),
-		finish: ({ id }, report) =>
-			void (ends[id] = report.type === "result" && "res64" in report.result ? report.result.res64 : report.type),
+		finish: ({ id }, report) => {
+			ends[id] = report.type === "result" && "res64" in report.result ? report.result.res64 : report.type;
+		},
 	});
 	for (const { id } of repeated) ends[id] = "alone";
 	return ends;
@@ -81,8 +83,12 @@ async function runSideBySide(exponents: readonly number[], options: Options = {}
 
 describe("tests side by side", () => {
 	let dataDir = "";
-	beforeAll(() => void (dataDir = temporaryFolder()));
-	afterEach(() => void vi.restoreAllMocks());
+	beforeAll(() => {
+		dataDir = temporaryFolder();
+	});
+	afterEach(() => {
+		vi.restoreAllMocks();
+	});
 
 	it("give each exponent its own residue, though their tests differ in length; an apparent prime is tested again", async () => {
 		const expected = (residue: (exponent: number) => bigint) =>
@@ -111,13 +117,17 @@ describe("tests side by side", () => {
 		const exponents = [1283, ...EXPONENTS.slice(1)];
 		const results = await runSideBySide(exponents, { kind });
 		const states: SequenceState[] = [];
+
 		// The fake clock makes the squarings look slow, so that the steps stay short.
 		let ms = 0;
 		setClock(() => (ms += 15));
+
 		for (let ends = ["aborted"], steps = 1; ends.includes("aborted"); steps++) {
 			let left = steps;
 			const onSquarings = (tests: readonly TestTask[]): void => {
-				if (--left === 0) for (const { abort } of tests) abort.abort();
+				if (--left === 0) {
+					for (const { abort } of tests) abort.abort();
+				}
 			};
 			ends = await runSideBySide(exponents, { kind, dataDir, onSquarings });
 			for (const name of readdirSync(join(dataDir, "tests"))) {
@@ -125,9 +135,11 @@ describe("tests side by side", () => {
 				rmSync(join(dataDir, "tests", name));
 			}
 		}
+
 		// The last block of a PRP test is completed for its check.
 		expect(states.some(({ current }) => current.iteration > 1303)).toBe(kind === "PRP");
 		expect(states.length).toBeGreaterThan(3 * exponents.length);
+
 		for (const resume of states) {
 			const { exponent } = resume;
 			const settings = { kind, exponent, iterations: kind === "LL" ? exponent - 2 : exponent, shift: 0, resume };
@@ -142,8 +154,10 @@ describe("tests side by side", () => {
 		const [exponent, blockEnd] = [1229, 1236];
 		const sequences = new LaneSequences("PRP", createLaneSquarer([exponent, 1303]));
 		while (sequences.iteration < blockEnd) sequences.advance(blockEnd - sequences.iteration);
+
 		const [resume] = sequences.states();
 		expect(resume?.current.iteration).toBe(blockEnd);
+
 		const settings = {
 			kind: "PRP",
 			exponent,
@@ -160,8 +174,10 @@ describe("tests side by side", () => {
 		// The fake clock runs so fast that every step is reported.
 		let ms = 0;
 		setClock(() => (ms += 1_000));
+
 		const reports: TestProgress[] = [];
 		await runSideBySide(EXPONENTS.slice(0, 2), { onProgress: (progress) => reports.push(progress) });
+
 		const furthest = EXPONENTS.slice(0, 2).map((one) =>
 			Math.max(...reports.filter(({ exponent }) => exponent === one).map(({ iteration }) => iteration)),
 		);
@@ -171,9 +187,12 @@ describe("tests side by side", () => {
 	it("report the same remaining time, because their results arrive together", async () => {
 		let ms = 0;
 		setClock(() => (ms += 1_000));
+
 		const left = new Map<number, number[]>();
-		const onOverall = ({ exponent, secondsToGo }: OverallProgress): void =>
-			void left.set(exponent, [...(left.get(exponent) ?? []), secondsToGo]);
+		const onOverall = ({ exponent, secondsToGo }: OverallProgress): void => {
+			left.set(exponent, [...(left.get(exponent) ?? []), secondsToGo]);
+		};
+
 		const [one = 0, other = 0] = EXPONENTS;
 		await runSideBySide([one, other], { onOverall });
 		expect(left.get(one)!.length).toBeGreaterThan(2);
@@ -186,10 +205,13 @@ describe("tests side by side", () => {
 			squarings++;
 			tests[1]!.abort.abort();
 		};
+
 		let ms = 0;
 		setClock(() => (ms += 1_000));
+
 		const [short = 0] = EXPONENTS;
 		await runSideBySide([short, short * 2 + 1], { onSquarings });
+
 		// The function is called once for each test after every step, and with this fake clock every
 		// step but the first has one squaring.
 		expect(squarings / 2).toBeLessThan(short);
@@ -222,6 +244,7 @@ function withBitFlip(inner: LaneSquarer, after: number, random: () => number): L
 				const isNow = done <= after && done + count > after;
 				done += count;
 				if (!isNow) return;
+
 				const residues = target.read();
 				const residue = residues[Math.floor(random() * 2)];
 				const at = Math.floor(random() * 159);

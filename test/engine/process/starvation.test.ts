@@ -49,9 +49,12 @@ it.for([
 	"a twelfth of a core, with %i searching nodes per core, is reported as starved: %j",
 	([perCore, reports]) => {
 		vi.useFakeTimers({ toFake: ["setInterval", "Date"], now: 0 });
-		onTestFinished(() => void vi.useRealTimers().restoreAllMocks());
+		onTestFinished(() => {
+			vi.useRealTimers().restoreAllMocks();
+		});
 		vi.spyOn(performance, "now").mockImplementation(() => Date.now());
 		vi.spyOn(process, "threadCpuUsage").mockImplementation(() => ({ user: (1_000 * Date.now()) / 12, system: 0 }));
+
 		const changes: boolean[] = [];
 		const settings = { throttle: 100, workers: 1, threads: 1, engines: perCore * cpuLimit() };
 		watchStarvation(settings as never, (isStarved) => changes.push(isStarved));

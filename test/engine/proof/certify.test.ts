@@ -10,7 +10,9 @@ import { squarers } from "./verify-in-process.ts";
 import { SEED } from "../../helpers/seed.ts";
 
 let dataDir = "";
-beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "certify-"))));
+beforeEach(async () => {
+	dataDir = await mkdtemp(join(tmpdir(), "certify-"));
+});
 afterEach(() => rm(dataDir, { recursive: true }));
 
 const quiet = {
@@ -28,12 +30,16 @@ it("gives the hash of the end value, also after an abort", async () => {
 	const start = randomBelow(exponent, seeded(seed)) + 1n;
 	const file = join(dataDir, "start");
 	await writeFile(file, littleEndian(start, 553));
+
 	const abort = new AbortController();
 	const request = { exponent, squarings, file };
 	let done = 0;
-	const onSquarings = (count: number): void => void ((done += count) > 1_000 && abort.abort());
+	const onSquarings = (count: number): void => {
+		if ((done += count) > 1_000) abort.abort();
+	};
 	await expect(certify(request, { ...quiet, dataDir, signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
 	expect(await readdir(join(dataDir, "tests"))).toHaveLength(1);
+
 	const certificate = await certify(request, { ...quiet, dataDir });
 	const end = littleEndian(powerResidue(exponent, squarings, start), 553);
 	expect(certificate.sha3, `seed ${seed}`).toBe(certificateHash(end));

@@ -54,7 +54,13 @@ function runTest({ hasProof = true, abort = new AbortController(), stopsAt = /$^
 	};
 	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs: new CostModel(), onWarning });
 	const proof = hasProof ? { proof: { power: POWER, file: join(dataDir, "test.proof") } } : {};
-	const callbacks = { onProgress: () => {}, onSquarings: (count: number) => void (squarings += count), onWarning };
+	const callbacks = {
+		onProgress: () => {},
+		onSquarings: (count: number) => {
+			squarings += count;
+		},
+		onWarning,
+	};
 	return new ExponentTest(
 		{ exponent: EXPONENT, kind: "PRP", factorFirst: false, confirm: false, ...proof },
 		{ dataDir, saveIntervalMs: 1e6, signal: abort.signal, squarers, factoring, ...callbacks },
@@ -83,6 +89,7 @@ async function leaveTest({ errorAt = -1 } = {}): Promise<void> {
 		value = ((value * value) % MODULUS) ^ (iteration === errorAt ? 4n : 0n);
 		if (POINTS.includes(iteration)) await storeResidue(iteration, residueBytes(value, EXPONENT));
 	}
+
 	const point = withChecksum({ iteration: end, shift: 0, residue: residueBytes(value, EXPONENT) });
 	const state = { kind: "PRP", exponent: EXPONENT, current: point, verified: point } as const;
 	const save = { iterations: EXPONENT, state, history: { seconds: 1, errors: 0, roundOff: 0 } };
@@ -160,6 +167,7 @@ it.each(["with a proof", "without a proof", "after a loss of its residues"])(
 	async (how) => {
 		await leaveTest({ errorAt: 2_000 });
 		await takeOver();
+
 		const original = join(dataDir, "other", "tests", `M${EXPONENT}-prp-residues`, `${POINTS[15]}.residue`);
 		const before = await readFile(original);
 		if (how.includes("loss")) await rm(dirname(residuePath(0)), { recursive: true });
@@ -186,12 +194,14 @@ it("a machine on which every proof fails gives no result", async () => {
 
 it("a proof that is built but cannot be verified gives no result", async () => {
 	await leaveTest();
+
 	// Only the squarers of proofs have slots.
 	const roundOff = vi.spyOn(TransformSquarer.prototype, "takeRoundOff");
 	roundOff.mockImplementation(function (this: TransformSquarer) {
 		return this.slots > 0 ? 0.5 : 0;
 	});
 	await expect(runTest()).rejects.toThrow("M4423: its result is withheld, because its proof cannot be verified");
+
 	roundOff.mockRestore();
 	await expectPrimeWithProof(await runTest());
 });
@@ -220,6 +230,7 @@ it.each([-1, 2_000])("short jobs complete a test and its proof, with an error at
 	// Building the proof takes 26 powers of about 64 squarings, and folding it takes 10.
 	const squaringsPerJob = 150;
 	await leaveTest({ errorAt });
+
 	const square = Reflect.get(Object.getPrototypeOf(TransformSquarer.prototype) as TransformSquarer, "square");
 	let job = { abort: new AbortController(), left: squaringsPerJob };
 	vi.spyOn(TransformSquarer.prototype, "square").mockImplementation(function (this: TransformSquarer, count) {
@@ -227,12 +238,17 @@ it.each([-1, 2_000])("short jobs complete a test and its proof, with an error at
 		if (job.left <= 0) job.abort.abort();
 		square.call(this, count);
 	});
+
 	for (let jobs = 1; ; jobs++) {
 		expect(jobs).toBeLessThan(100);
 		job = { abort: new AbortController(), left: squaringsPerJob };
-		const result = await runTest(job).catch((error: unknown) => void expect(error).toBe(job.abort.signal.reason));
+
+		const result = await runTest(job).catch((error: unknown) => {
+			expect(error).toBe(job.abort.signal.reason);
+		});
 		if (result === undefined) continue;
 		expect(jobs).toBeGreaterThan(10);
+
 		return expectPrimeWithProof(result);
 	}
 });

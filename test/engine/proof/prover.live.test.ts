@@ -20,7 +20,9 @@ import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";
 
 let dataDir = "";
-beforeEach(() => void (dataDir = temporaryFolder()));
+beforeEach(() => {
+	dataDir = temporaryFolder();
+});
 
 function mersenne(exponent: number, power: number) {
 	return { number: `M${exponent}`, modulus: (1n << BigInt(exponent)) - 1n, squarings: exponent, power };
@@ -60,10 +62,12 @@ function testWithProof(exponent: number, power: number, options: Options = {}): 
 it("a disk error during a stop ends the proof as stopped, because any other error would end the process", async () => {
 	const result = await testWithProof(127, 3, { name: null });
 	await writeFile(join(dataDir, "proofs"), "a file in the way");
+
 	const signal = AbortSignal.abort();
 	const context = { dataDir, saveIntervalMs: 1e6, signal, squarers, onSquarings: () => {}, onWarning: () => {} };
 	const prover = new Prover(127, { power: 3, file: join(dataDir, "proofs/made.proof") }, context);
 	prover.residuesFrom(0);
+
 	const last = { iteration: 127, residue: bigIntToBytes(powerResidue(127, 127), 16) };
 	await expect(prover.prove({ last, result })).rejects.toBe(signal.reason);
 });
@@ -118,6 +122,7 @@ describe("a proof that the engine makes", () => {
 				return undefined;
 			});
 		}
+
 		expect(stops).toBeGreaterThan(2);
 		expect(result.prime).toBe(true);
 		expect(referenceAccepts(await readFile(join(dataDir, "made.proof")), mersenne(exponent, power))).toBe(true);
@@ -133,8 +138,10 @@ describe("a proof that the engine makes", () => {
 			copies.push(join(dataDir, `killed-${copies.length}`));
 			cpSync(join(dataDir, "tests"), join(dataDir, `killed-${copies.length - 1}`, "tests"), { recursive: true });
 		};
+
 		await testWithProof(exponent, power, { onSquarings, saveIntervalMs: 0 });
 		expect(copies.length).toBeGreaterThan(1);
+
 		const first = await readFile(join(dataDir, "made.proof"));
 		for (const copy of copies) {
 			dataDir = copy;
@@ -148,11 +155,15 @@ describe("a proof that the engine makes", () => {
 		const lines: string[] = [];
 		const abort = new AbortController();
 		let done = 0;
-		const onSquarings = (count: number): void => void ((done += count) > 2_000 && abort.abort());
+		const onSquarings = (count: number): void => {
+			if ((done += count) > 2_000) abort.abort();
+		};
 		await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
+
 		const folder = join(dataDir, "tests", "M11213-prp-residues");
 		const [first, second] = proofPoints(11_213, 5);
 		await rm(join(folder, `${first}.residue`));
+
 		const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 		expect(result.proof).toMatchObject({ power: 4, file: join(dataDir, "11213-4.proof") });
 		expect(lines.join("\n")).toContain("a proof of power 4");
@@ -172,13 +183,19 @@ describe("a proof that the engine makes", () => {
 			const lines: string[] = [];
 			const abort = new AbortController();
 			let done = 0;
+
 			// Stops after the middle of the test, whose residue even a proof of power 1 needs.
-			const onSquarings = (count: number): void => void ((done += count) > 5_607 && abort.abort());
+			const onSquarings = (count: number): void => {
+				if ((done += count) > 5_607) abort.abort();
+			};
 			await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
+
 			await rm(join(dataDir, "tests", "M11213-prp-residues"), { recursive: true });
 			if (hasOther) await writeFile(join(dataDir, "11213-4.proof"), encodeProof(referenceProof(mersenne(127, 4))));
+
 			const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 			expect(result).not.toHaveProperty("proof");
+
 			const [first, ...others] = lines;
 			expect(first).toContain("no proof");
 			expect(others).toEqual(hasOther ? [expect.stringContaining("11213-4.proof does not contain")] : []);
@@ -194,7 +211,10 @@ describe("a proof that the engine makes", () => {
 	it("leaves no files behind if the test resumes without a proof", async () => {
 		const abort = new AbortController();
 		let done = 0;
-		const onSquarings = (count: number): void => void ((done += count) > 2_000 && abort.abort());
+		const onSquarings = (count: number): void => {
+			if ((done += count) > 2_000) abort.abort();
+		};
+
 		await expect(testWithProof(11_213, 5, { signal: abort.signal, onSquarings })).rejects.toThrow("aborted");
 		expect(await readdir(join(dataDir, "tests"))).toContain("M11213-prp-residues");
 		expect((await testWithProof(11_213, 5, { name: null })).prime).toBe(true);
@@ -210,6 +230,7 @@ describe("a proof that the engine makes", () => {
 			expect(result).toMatchObject({ prime: true, proof: { power: 3, file } });
 			expect(verdict).toMatchObject({ refusal: null, prime: true, number: "M4423" });
 			expect("proof" in result && result.proof).toEqual(verdict.proof);
+
 			await truncate(file, 1_000);
 			await expect(engine.verifyProof(file)).rejects.toThrow("bytes, not the");
 		} finally {
@@ -233,10 +254,13 @@ describe("the stored residues", () => {
 		expect(await store.read(points[0]!)).toEqual(
 			encodeProof({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }),
 		);
+
 		await truncate(join(folder, `${points[1]}.residue`), 40);
 		expect(await store.read(points[1]!)).toBeUndefined();
+
 		// Earlier versions gave this extension to residues that no error check had covered yet.
 		await rename(join(folder, `${points[2]}.residue`), join(folder, `${points[2]}.unverified`));
+
 		const later = new ResidueStore({
 			folder,
 			exponent: 127,
@@ -250,8 +274,10 @@ describe("the stored residues", () => {
 	it("residues in memory while the disk is full", async ({ skip, onTestFinished }) => {
 		const reason = diskSkipReason();
 		if (reason !== undefined) skip(reason);
+
 		const disk = await SmallDisk.open(dataDir, 64);
 		onTestFinished(() => disk.close());
+
 		const lines: string[] = [];
 		const folder = join(disk.folderFromOutside, "residues");
 		const store = new ResidueStore({
@@ -264,11 +290,13 @@ describe("the stored residues", () => {
 		const points = proofPoints(127, 3);
 		await mkdir(folder);
 		disk.fill();
+
 		for (const point of points.slice(0, 2)) {
 			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 			if (point === points[0]) disk.empty();
 		}
+
 		for (const point of points.slice(0, 2)) {
 			expect(await store.read(point)).toEqual(
 				encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }),
@@ -281,6 +309,7 @@ describe("the stored residues", () => {
 		const lines: string[] = [];
 		const folder = join(dataDir, "residues");
 		await writeFile(folder, "a file in the way");
+
 		const store = new ResidueStore({
 			folder,
 			exponent: 1_279,
@@ -293,9 +322,11 @@ describe("the stored residues", () => {
 				store.add(at, new Uint8Array(160).fill(at));
 			}
 		};
+
 		addUpTo(320, 0);
 		await store.flush();
 		expect(store.power).toBe(5);
+
 		addUpTo(640, 320);
 		await rm(folder);
 		addUpTo(1_279, 640);
@@ -312,6 +343,7 @@ describe("the stored residues", () => {
 		const options = { folder: join(dataDir, "residues"), exponent: 127, resumedAt: 0, onWarning: () => {} };
 		const store = new ResidueStore({ ...options, power: 4 });
 		expect(store.makeRoom(), "there is nothing to free yet").toBe(false);
+
 		for (const point of proofPoints(127, 4)) store.add(point, new Uint8Array(16));
 		expect(store.makeRoom()).toBe(true);
 		expect(store.power).toBe(3);

@@ -54,6 +54,7 @@ export function referenceProof(
 		hash = sha3(Buffer.concat([hash, littleEndian(middle, bytes)]));
 		start = (modularPower(start, hash.readBigUInt64LE(), modulus) * middle) % modulus;
 	}
+
 	return { header: `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=${number}\n`, residues, bytes };
 }
 
@@ -71,6 +72,7 @@ export function referenceAccepts(file: Uint8Array, { number, modulus, squarings,
 	if (!content.toString("latin1").startsWith(header) || content.length !== header.length + (power + 1) * bytes) {
 		return false;
 	}
+
 	const piece = (i: number) => content.subarray(header.length + i * bytes, header.length + (i + 1) * bytes);
 	let [a, b] = [3n, toNumber(piece(0))];
 	let hash = sha3(piece(0));
@@ -78,12 +80,14 @@ export function referenceAccepts(file: Uint8Array, { number, modulus, squarings,
 	for (let i = 1; i <= power; i++) {
 		const middle = toNumber(piece(i));
 		hash = sha3(Buffer.concat([hash, piece(i)]));
+
 		const h = hash.readBigUInt64LE();
 		if (span % 2 === 1) b = (b * b) % modulus;
 		b = (modularPower(middle, h, modulus) * b) % modulus;
 		a = (modularPower(a, h, modulus) * middle) % modulus;
 		span = Math.ceil(span / 2);
 	}
+
 	return squared(a, span, modulus) === b;
 }
 

@@ -22,7 +22,9 @@ const MIDDLE = squarer.read();
 squarer.close();
 
 let dataDir = "";
-beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "verify-"))));
+beforeEach(async () => {
+	dataDir = await mkdtemp(join(tmpdir(), "verify-"));
+});
 afterEach(() => rm(dataDir, { recursive: true }));
 
 const saves = async (): Promise<string[]> =>
@@ -32,6 +34,7 @@ async function verify({ final = 9n, isInterrupted = false } = {}) {
 	const path = join(dataDir, "some.proof");
 	const residues = [final, MIDDLE].map((value) => bigIntToBytes(value, Math.ceil(EXPONENT / 8)));
 	await writeFile(path, [encodeHeader(1, `M${EXPONENT}`), ...residues]);
+
 	const abort = new AbortController();
 	const { signal } = abort;
 	let squarings = 0;
@@ -39,6 +42,7 @@ async function verify({ final = 9n, isInterrupted = false } = {}) {
 		squarings += count;
 		if (isInterrupted) abort.abort();
 	};
+
 	const context = { dataDir, signal, squarers, onSquarings, onProgress: () => {}, onWarning: () => {} };
 	const verdict = await verifyProof(path, context).catch((error: unknown) => expect(error).toBe(signal.reason));
 	return { verdict, squarings };
@@ -60,6 +64,7 @@ it("the save of one proof is not used for another, and expires", async () => {
 		verdict: { refusal: expect.any(String) },
 		squarings: 2 * SQUARINGS,
 	});
+
 	await removeExpiredSaves(join(dataDir, "tests"));
 	for (const path of await saves()) await utimes(path, 0, 0);
 	await removeExpiredSaves(join(dataDir, "tests"));
@@ -71,6 +76,7 @@ it("an error of the machine that was saved does not make a valid proof false", a
 	const path = (await saves()).find((each) => each.endsWith(".save"));
 	const save = decodeSave(await readFile(path!));
 	save.state.current.residue[0]! ^= 1;
+
 	const current = withChecksum(save.state.current);
 	await writeFile(path!, encodeSave({ ...save, state: { ...save.state, current } }));
 	expect(await verify()).toMatchObject({ verdict: { refusal: null } });

@@ -12,7 +12,9 @@ import { isFullSweep } from "../../helpers/long.ts";
 
 const F14 = fileURLToPath(new URL("../vectors/F14.proof", import.meta.url));
 let folder = "";
-beforeAll(async () => void (folder = await mkdtemp(join(tmpdir(), "proofs-"))));
+beforeAll(async () => {
+	folder = await mkdtemp(join(tmpdir(), "proofs-"));
+});
 afterAll(() => rm(folder, { recursive: true }));
 
 function mersenne(exponent: number, power: number) {
@@ -45,6 +47,7 @@ describe("a valid proof", () => {
 		const proof = referenceProof(statement);
 		const file = encodeProof(proof);
 		expect(referenceAccepts(file, statement)).toBe(true);
+
 		let typeOne = proof.residues[0]!;
 		while (typeOne % 9n !== 0n) typeOne += statement.modulus;
 		typeOne /= 9n;
@@ -82,6 +85,7 @@ describe("a valid proof", () => {
 		};
 		const file = { ...referenceProof(proth), bytes: Math.ceil(1_007 / 8) };
 		expect((await verifyBytes(folder, encodeProof(rehashed(proth, file.bytes)))).refusal).toBeNull();
+
 		const five = referenceProof({ ...mersenne(607, 3), base: 5n });
 		const header = five.header.replace("NUMBER", "BASE=5\nNUMBER");
 		expect(await verifyBytes(folder, encodeProof({ ...five, header }))).toMatchObject({
@@ -89,9 +93,11 @@ describe("a valid proof", () => {
 			prime: true,
 			base: 5,
 		});
+
 		const { header: double, residues } = severalParts(1_279, 3, 2);
 		const parts = await verifyBytes(folder, encodeProof({ header: double, residues, bytes: 160 }));
 		expect(parts).toMatchObject({ refusal: null, prime: true, multiplicity: 2 });
+
 		const wrong = residues.with(0, residues[0]! ^ 1n);
 		expect(
 			(await verifyBytes(folder, encodeProof({ header: double, residues: wrong, bytes: 160 }))).refusal,
@@ -131,6 +137,7 @@ describe("a false proof", () => {
 			const hidden = hiddenPrime(order);
 			expect(referenceAccepts(encodeProof(hidden), statement), `order ${order}`).toBe(true);
 			expect(hidden.residues[0]).not.toBe(9n);
+
 			const verdict = await verifyBytes(folder, encodeProof(hidden));
 			expect(verdict.refusal, `order ${order}`).toContain("root of unity");
 			expect(verdict.prime).toBe(false);
@@ -141,6 +148,7 @@ describe("a false proof", () => {
 			let generator = 3n;
 			let root = 1n;
 			while (!isOfOrder(root, order)) root = modularPower(++generator, (modulus - 1n) / order, modulus);
+
 			const honest = referenceProof(statement);
 			for (let inFinal = 1n; inFinal < order; inFinal++) {
 				for (let inMiddle = 0n; inMiddle < order; inMiddle++) {
@@ -150,11 +158,14 @@ describe("a false proof", () => {
 					if (referenceAccepts(encodeProof(forged), statement)) return forged;
 				}
 			}
+
 			throw new Error(`no forgery of order ${order}`);
 		}
 
 		function isOfOrder(root: bigint, order: bigint): boolean {
-			for (let i = 1n; i < order; i++) if (modularPower(root, i, modulus) === 1n) return false;
+			for (let i = 1n; i < order; i++) {
+				if (modularPower(root, i, modulus) === 1n) return false;
+			}
 			return true;
 		}
 
@@ -168,10 +179,12 @@ describe("a false proof", () => {
 		const { header, residues, bytes } = referenceProof(mersenne(1_279, 3));
 		const zeros = encodeProof({ header, residues: residues.map(() => 0n), bytes });
 		await expect(verifyBytes(folder, zeros)).rejects.toThrow("not a residue of its number");
+
 		const modulus = (1n << 1279n) - 1n;
 		await expect(
 			verifyBytes(folder, encodeProof({ header, residues: residues.with(1, modulus), bytes })),
 		).rejects.toThrow("not a residue");
+
 		// Factors of the number itself: M11 = 23 * 89.
 		const small = mersenne(11, 2);
 		const verdict = await verifyBytes(folder, encodeProof({ ...referenceProof(small), residues: [23n, 89n, 23n] }));
@@ -211,6 +224,7 @@ describe("a file that is not a proof", () => {
 	it("gives a one-line error if it is missing, a folder, or a huge sparse file", async () => {
 		await expect(verifyFile(join(folder, "none"))).rejects.toThrow(`there is no ${join(folder, "none")}`);
 		await expect(verifyFile(folder)).rejects.toThrow("not a file");
+
 		const hole = join(folder, "hole");
 		await writeFile(hole, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=16\nNUMBER=M279999991\n");
 		await truncate(hole, 61 + 17 * 34_999_999 + 2);
@@ -223,11 +237,13 @@ describe("a file that is not a proof", () => {
 		async () => {
 			const seed = SEED;
 			const random = seeded(seed);
+
 			const start = text.indexOf("M127\n") + 5;
 			for (let round = 0; round < 300; round++) {
 				const changed = Buffer.from(good);
 				const offset = Math.floor(random() * start);
 				changed[offset] = Math.floor(random() * 256);
+
 				const outcome = await verifyBytes(folder, changed).then(
 					({ refusal }) => refusal ?? "accepted",
 					(error: unknown) => (error instanceof Error && error.name === "EngineError" ? "one line" : String(error)),
@@ -281,5 +297,6 @@ function severalParts(
 		residues.push(...proof.residues);
 		base = proof.residues[0]!;
 	}
+
 	return { header: `PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}x${count}\nNUMBER=M${exponent}\n`, residues };
 }

@@ -8,6 +8,7 @@ it.each([0.03, 0.1, 0.3])("a worker writes under 5 GB a day, if a squaring at a 
 	for (let exponent = 500_000; exponent < 400e6; exponent = Math.round(1.1 * exponent)) {
 		const seconds = (exponent * ms * (exponent / 1e6) ** 1.07) / 1_000;
 		if (seconds < 60) continue;
+
 		const power = powerForSpeed(exponent, seconds);
 		const residuesPerTest = 2 ** power + 2 * (power + 1) + 4;
 		const saves = saveBytesBesideProof(SAVE_BYTES_PER_DAY, exponent, power, seconds);

@@ -35,6 +35,7 @@ export function prime95File({ magic, version, fields, values }: Parts): Buffer {
 		bytes.writeUInt32LE(value);
 		return bytes;
 	};
+
 	const header = Buffer.alloc(52);
 	header.writeUInt32LE(magic, 0);
 	header.writeUInt32LE(version, 4);
@@ -42,6 +43,7 @@ export function prime95File({ magic, version, fields, values }: Parts): Buffer {
 	header.writeUInt32LE(2, 16);
 	header.writeUInt32LE(P, 20);
 	header.writeInt32LE(-1, 24);
+
 	const numbers = values.map((value) => {
 		const length = Math.ceil(value.toString(2).length / 32);
 		return { length, bytes: Buffer.from(littleEndian(value, 4 * length)) };

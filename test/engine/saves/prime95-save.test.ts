@@ -45,11 +45,13 @@ describe("an unfinished test of Prime95", () => {
 		const point = (at: number) => ({ iteration: at, shift: shiftAt(at), residue: residueOf(x(at)) });
 		expect(state.current).toEqual(point(iteration));
 		expect(state.verified).toEqual(point(product === undefined ? iteration : START));
+
 		const checkDue = iteration === END;
 		expect(state.gerbicz).toEqual(
 			product === undefined ? undefined : { block: BLOCK, product: residueOf(product), checkDue },
 		);
 		expect(proof).toEqual({ power: 6, parts: 1, version: 2 });
+
 		const { residue, history } = await run({
 			kind: "PRP",
 			exponent: P,

@@ -44,6 +44,7 @@ describe("the save format", () => {
 		for (let length = 0; length < file.length; length++) {
 			expect(() => decodeSave(file.subarray(0, length))).toThrow(InvalidSaveError);
 		}
+
 		for (let at = 0; at < file.length; at++) {
 			const flipped = Uint8Array.from(file);
 			flipped[at] = (flipped[at] ?? 0) ^ (1 << (at % 8));
@@ -90,12 +91,14 @@ describe("the saves of a test", () => {
 	it("fall back on the older one if the latest is damaged, and the next write does not destroy it", async () => {
 		const random = seeded(6);
 		for (const iteration of [10, 20]) await open().write(save(iteration));
+
 		const latest = await readFile(path("M521-prp.save"));
 		const at = Math.floor(random() * latest.length);
 		latest[at] = (latest[at] ?? 0) ^ 4;
 		await writeFile(path("M521-prp.save"), latest);
 		expect(await readIteration()).toBe(10);
 		expect(warnings.join()).toContain("refused");
+
 		await open().write(save(30));
 		await truncate(path("M521-prp.save"), 40);
 		expect(await readIteration()).toBe(10);
@@ -115,9 +118,11 @@ describe("the saves of a test", () => {
 		await utimes(path("M521-prp.save"), old, old);
 		await removeOldFiles(folder);
 		expect(await readIteration()).toBe(10);
+
 		await open().write(save(EXPONENT));
 		await removeOldFiles(folder);
 		expect(await readIteration()).toBe(EXPONENT);
+
 		await utimes(path("M521-prp.save"), old, old);
 		await removeOldFiles(folder);
 		expect(await readdir(folder)).toEqual([]);
@@ -158,6 +163,7 @@ describe("the saves of a test", () => {
 			`M541-prp.save.${process.pid}.tmp`,
 		];
 		for (const name of [orphaned, old, current]) await writeFile(path(name), "half");
+
 		const hourAgo = new Date(Date.now() - 3_600_000);
 		await utimes(path(old), hourAgo, hourAgo);
 		await removeOldFiles(folder);
@@ -168,11 +174,14 @@ describe("the saves of a test", () => {
 		await open().write(save(10));
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readIteration()).toBe(10);
+
 		await open().write(save(EXPONENT));
 		await removeFinishedSaves(folder, EXPONENT - 2);
 		expect(await readIteration()).toBe(EXPONENT);
+
 		await removeFinishedSaves(folder, EXPONENT);
 		expect(await readdir(folder)).toEqual([]);
+
 		// On a full disk there may be no save at all. The residues for a proof, which can take
 		// gigabytes, must be removed then too.
 		await mkdir(path("M521-prp-residues"));
@@ -186,11 +195,13 @@ describe("the saves of a test", () => {
 		await mkdir(path("M521-prp-residues"), { recursive: true });
 		for (const name of [...others, "M521-factoring.json"]) await writeFile(path(name), "");
 		await writeFile(path("M521-prp-residues/20.residue"), "");
+
 		const removeAtAge = async (minutes: number): Promise<void> => {
 			const then = new Date(Date.now() - minutes * 60_000);
 			for (const name of await readdir(folder)) await utimes(path(name), then, then);
 			await removeSuperseded(folder, (exponent) => exponent === EXPONENT);
 		};
+
 		for (const [seconds, minutes] of [
 			[0.1, 1],
 			[60, 100],
@@ -216,6 +227,7 @@ describe("the saves of a test", () => {
 
 	it("are still written on a full disk, by removing the older one", skipFor(obstacle), async () => {
 		await mkdir(folder, { recursive: true });
+
 		const disk = await SmallDisk.open(folder, 96);
 		try {
 			const source = (name: string): string =>
@@ -244,6 +256,7 @@ describe("the saves of a test", () => {
 		// The unfinished file of a process that died.
 		await writeFile(path("M521-prp.save.1.tmp"), "half a sa");
 		expect(await readIteration()).toBe(10);
+
 		// The process died after the old save was renamed.
 		await open().write(save(20));
 		await rm(path("M521-prp.save"));
@@ -254,11 +267,13 @@ describe("the saves of a test", () => {
 it("finds the bounds of a P-1 that has begun, in either stage", async () => {
 	const dataDir = temporaryFolder();
 	expect(savedBounds(dataDir, 521)).toBeUndefined();
+
 	await mkdir(join(dataDir, "tests"));
 	for (const name of ["M521-p-1-100.save", "M521-p-1-50-7000.save", "M5210-p-1-100-9000.save"]) {
 		await writeFile(join(dataDir, "tests", name), "");
 	}
 	expect(savedBounds(dataDir, 521)).toEqual({ b1: 100 });
+
 	await writeFile(join(dataDir, "tests", "M521-p-1-100-3000.save"), "");
 	expect(savedBounds(dataDir, 521)).toEqual({ b1: 100, b2: 3_000 });
 });

@@ -44,6 +44,7 @@ export async function run(options: RunOptions): Promise<RunOutcome> {
 	const log: string[] = [];
 	const advance = sequence.advance.bind(sequence);
 	sequence.advance = (count) => advance(Math.min(count, 50));
+
 	const { history } = await runSequence(sequence, {
 		signal: options.signal ?? new AbortController().signal,
 		saveIntervalMs: options.saveIntervalMs ?? Number.POSITIVE_INFINITY,

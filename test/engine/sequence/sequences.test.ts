@@ -22,7 +22,9 @@ describe("Lucas-Lehmer", () => {
 	const runWithChecks = (options: Omit<RunOptions, "kind" | "onSave" | "saveIntervalMs">): Promise<RunOutcome> => {
 		let ms = 0;
 		setClock(() => ms);
-		const onSave = (): void => void (ms += 2_000);
+		const onSave = (): void => {
+			ms += 2_000;
+		};
 		return run({ ...options, kind: "LL", saveIntervalMs: 0, onSave }).finally(() => vi.restoreAllMocks());
 	};
 
@@ -53,9 +55,11 @@ describe("Lucas-Lehmer", () => {
 			const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 			const { residue, history } = await runWithChecks({ exponent, iterations: exponent - 2, shift: round, squarer });
 			if (history.errors === 0) continue;
+
 			caught++;
 			expect(residue).toBe(lucasLehmerResidue(exponent, exponent - 2));
 		}
+
 		// Each error is found with probability 1/2: fewer than 8 or more than 32 of 40 has a
 		// probability of 1 in 10,000, and the seed is fixed.
 		expect(caught).toBeGreaterThan(8);
@@ -67,14 +71,17 @@ describe("Lucas-Lehmer", () => {
 		const states: SequenceState[] = [];
 		const abort = new AbortController();
 		const first = createSquarer(exponent, { kernel: "wasm-128" });
+
 		const onSave = (state: SequenceState): void => {
 			states.push(state);
 			if (state.current.iteration > 500) abort.abort();
 		};
+
 		const settings = { kind: "LL", exponent, iterations: exponent - 2, shift: 99 } as const;
 		await expect(run({ ...settings, squarer: first, signal: abort.signal, saveIntervalMs: 0, onSave })).rejects.toThrow(
 			"aborted",
 		);
+
 		const resume = states.at(-1);
 		const squarer = createSquarer(exponent, { length: nextLength(lengthFor(exponent)) });
 		const outcome = await run({ ...settings, squarer, ...(resume === undefined ? {} : { resume }) });
@@ -88,9 +95,13 @@ describe("PRP", () => {
 		// The fake clock advances by a second at each reading, so that every step is reported.
 		let now = 0;
 		setClock(() => (now += 1_000));
+
 		const exponent = 1_277;
 		const reported: number[] = [];
-		const onProgress = ({ iteration }: TestProgress): void => void reported.push(iteration);
+		const onProgress = ({ iteration }: TestProgress): void => {
+			reported.push(iteration);
+		};
+
 		await run({
 			kind: "PRP",
 			exponent,
@@ -106,6 +117,7 @@ describe("PRP", () => {
 	it("saves no more bytes a day than it may", async () => {
 		let now = 0;
 		setClock(() => (now += 100));
+
 		const exponent = 1_277;
 		const settings = {
 			kind: "PRP",
@@ -114,9 +126,17 @@ describe("PRP", () => {
 			shift: 5,
 			squarer: new BigIntSquarer(exponent),
 		} as const;
+
 		let saves = 0;
 		// That is one save of three residues every 5 s.
-		await run({ ...settings, saveIntervalMs: 0, saveBytesPerDay: (3 * 160 * 86_400) / 5, onSave: () => void saves++ });
+		await run({
+			...settings,
+			saveIntervalMs: 0,
+			saveBytesPerDay: (3 * 160 * 86_400) / 5,
+			onSave: () => {
+				saves++;
+			},
+		});
 		vi.restoreAllMocks();
 		expect(saves).toBeGreaterThan(0);
 		expect(saves).toBeLessThanOrEqual(now / 5_000);
@@ -146,6 +166,7 @@ describe("PRP", () => {
 	] as const;
 	it.each(kernels)("catches and repairs every flipped bit, %s", async (kernel) => {
 		const random = seeded(5);
+
 		// The machine code has no shorter transform.
 		const exponent = isNative(kernel) ? 5101 : 1511;
 		const right = powerResidue(exponent, exponent);
@@ -164,6 +185,7 @@ describe("PRP", () => {
 		const faults = [300, 900, 1500, 2270].map((after) => ({ after, position: 0.4, bit: 3 }));
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 		const { residue, history } = await run({ kind: "PRP", exponent, iterations: exponent, shift: 1, squarer });
+
 		expect(faults).toEqual([]);
 		expect(history.errors).toBeGreaterThan(0);
 		expect(history.failedChecks, "exact numbers have no round-off").toBe(history.errors);
@@ -175,10 +197,12 @@ describe("PRP", () => {
 		const options = { iterations: exponent, shift: 5 };
 		const sequence = new ProbablePrime({ ...options, squarer: createSquarer(exponent) });
 		while (!sequence.checkDue) sequence.advance(100);
+
 		const before = sequence.state();
 		await expect(sequence.check(() => Promise.reject(new Error("enough")))).rejects.toThrow("enough");
 		expect(sequence.state()).toEqual(before);
 		expect(sequence.checkDue).toBe(true);
+
 		const resumed = new ProbablePrime({ ...options, squarer: new BigIntSquarer(exponent), resume: before });
 		for (const each of [sequence, resumed]) {
 			while (!each.finished) {
@@ -197,6 +221,7 @@ describe("PRP", () => {
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);
 		await run({ ...settings, squarer, saveIntervalMs: 0, onSave: (state) => states.push(state) });
 		expect(states.length).toBeGreaterThan(3);
+
 		for (const resume of states) {
 			const { residue } = await run({ ...settings, squarer: new BigIntSquarer(exponent), resume });
 			expect(hex64(residue), `from ${resume.current.iteration}`).toBe(hex64(9n));
@@ -212,6 +237,7 @@ describe("a PRP save of version 0.1.0", () => {
 			shift: 0,
 			residue: residueBytes(powerResidue(exponent, iteration), exponent),
 		});
+
 		let product = 1n;
 		for (let done = 0; done <= block ** 2; done += block) {
 			if (done < block ** 2) product = (product * powerResidue(exponent, done)) % ((1n << BigInt(exponent)) - 1n);
@@ -248,6 +274,7 @@ describe("a kernel's memory", () => {
 			expect(outcome.residue, `round ${round}`).toBe(powerResidue(exponent, exponent));
 			if (outcome.history.errors > 0) repaired++;
 		}
+
 		expect(repaired).toBeGreaterThan(0);
 	});
 });
@@ -260,6 +287,7 @@ describe("round-off", () => {
 		const safer = (failed: { readonly transformLength: number }) =>
 			createSquarer(exponent, { length: nextLength(failed.transformLength) });
 		const settings = { kind: "LL", exponent, iterations: 500, shift: 3, squarer, safer } as const;
+
 		const outcome = await run(settings);
 		expect(outcome.history.errors).toBeGreaterThan(0);
 		expect(outcome.history.failedChecks).toBe(0);

@@ -66,6 +66,7 @@ class FaultInjector {
 	flipBit(position: number, bit: number): void {
 		const memory = this.#memories.at(-1);
 		if (memory === undefined) throw new Error("no squarer has a memory yet");
+
 		const bytes = new Uint8Array(memory.buffer);
 		const used = bytes.reduce((count, byte) => count + (byte === 0 ? 0 : 1), 0);
 		let left = Math.floor(position * used);

@@ -33,6 +33,7 @@ it(
 						const slots = sourceOf({ threads, kernels, memoryBytes }).slotsFor(exponent);
 						const plan = chooseStageTwo(1e6, 1e8, slots);
 						if (plan === undefined) continue;
+
 						plans++;
 						const length = lengthFor(exponent, kernel, Math.max(1, PRODUCTS_PER_COEFFICIENT * plan.length));
 						const usedThreads = usefulThreads(length, threads);
@@ -46,6 +47,7 @@ it(
 				}
 			}
 		}
+
 		expect(plans).toBeGreaterThan(50);
 	},
 );
@@ -58,6 +60,7 @@ it("gives native kernels all the allowed memory", () => {
 it("multiplies in slots beyond 16 GiB, with two threads", { tags: "long" }, async ({ skip }) => {
 	skip(process.platform !== "linux", "other systems commit memory for unused slots");
 	skip(!isNative(availableKernels()[0]!), "native kernels don't run here");
+
 	const source = sourceOf({ threads: 2, kernels: new TrustedKernels(availableKernels()) });
 	const squarer = await source.fastest(9_999_991, { pause, slots: 5_000, coefficients: 4 });
 	onTestFinished(() => squarer.close());
@@ -107,6 +110,7 @@ it("shortens the transform of a long checked test, with the same residues", { ta
 	const afterError = source.safer(checked, { cause: "round-off", errorsInARow: 1 });
 	expect(checked.transformLength).toBe(8064 * 1024);
 	expect(afterError.transformLength).toBe(lengthFor(exponent, availableKernels()[0]));
+
 	const [actual, expected] = [checked, afterError].map((squarer) => {
 		squarer.load(3n ** 100_000n);
 		// Tripling measures the round-off of all words.

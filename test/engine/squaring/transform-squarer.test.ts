@@ -53,6 +53,7 @@ describe("the largest exponent of a length", () => {
 		for (const kernel of availableKernels().filter((each) => supportedLength(length, each) === length)) {
 			const exponent = largestExponent(length, kernel);
 			expect(lengthFor(exponent, kernel)).toBe(length);
+
 			const squarer = createSquarer(exponent, { length, kernel });
 			squarer.load(4n);
 			squarer.squareMinusTwo(exponent - 2, 0);
@@ -64,6 +65,7 @@ describe("the largest exponent of a length", () => {
 		const exponent = 130_489;
 		const kernel = "native-256";
 		skip(!availableKernels().includes(kernel), `${kernel} does not run here`);
+
 		const squarer = createSquarer(exponent, { length: lengthFor(exponent, kernel), kernel });
 		squarer.load(4n);
 		squarer.squareMinusTwo(exponent - 2, 0);
@@ -77,13 +79,16 @@ describe("the largest exponent of a length", () => {
 		const kernel = availableKernels()[0]!;
 		const exponent = largestExponent(length, kernel);
 		expect(new TrustedKernels([kernel]).passesCheck(kernel, defaultShape(length, kernel))).toBe(true);
+
 		const [actual, expected] = [length, nextLength(length)].map((words) => {
 			const squarer = createSquarer(exponent, { length: words, kernel });
 			squarer.load(3n ** 100_000n);
 			squarer.squareMinusTwo(12, Math.floor(exponent / 3));
+
 			// Tripling measures the round-off of all words.
 			squarer.raise(new Uint8Array(8).fill(1));
 			expect(squarer.takeRoundOff()).toBeLessThan(0.4);
+
 			return squarer.readBytes();
 		});
 		expect(Buffer.compare(actual!, expected!)).toBe(0);
@@ -165,6 +170,7 @@ test("the self-check does without a splitter table if the transform does", ({ sk
 	skip(!availableKernels().includes("native-512"), "this CPU has no AVX-512");
 	const load = vi.spyOn(LaneSquarer.prototype, "load");
 	onTestFinished(() => load.mockRestore());
+
 	const shape = shapesFor(8_192, 8, true).find(({ columnStages }) => columnStages > 1);
 	expect(new TrustedKernels([]).passesCheck("native-lanes-512", shape)).toBe(true);
 	expect(load.mock.contexts).toMatchObject([{ transformLength: 8_192 }]);
@@ -174,8 +180,10 @@ test("a test uses the length and kernel that tune() has found", async () => {
 	const exponent = 44_497;
 	const entry = tune(exponent, { msPerCandidate: 1 });
 	expect(JSON.parse(JSON.stringify(entry))).toEqual(entry);
+
 	const plans = new PlanFile({ dataDir: null });
 	await plans.add(entry);
+
 	const source = new SquarerSource({ threads: 1, kernels: new TrustedKernels(availableKernels()), plans });
 	const squarer = await source.fastest(exponent, { pause: () => Promise.resolve() });
 	expect({ length: squarer.transformLength, kernel: squarer.kernel }).toEqual({

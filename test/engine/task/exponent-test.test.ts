@@ -28,11 +28,13 @@ describe("P-1 before a test", () => {
 		factoring.chooseBounds = (exponent) =>
 			Promise.resolve(calls.push(`bounds of ${exponent}`) > 2 ? { b1: 100, b2: 200 } : { b1: 300, b2: 2677 });
 		factoring.recordBounds = (_, { b1 }) => Promise.resolve(void calls.push(`tried ${b1}`));
+
 		const work = { ...quiet, squarers: bigIntSquarers, factoring };
 		const test = async (request: TestRequest): Promise<unknown> => {
 			const exponentTest = new ExponentTest({ exponent: 67, ...request }, work);
 			return (await exponentTest.findFactor()) ?? exponentTest.test();
 		};
+
 		expect(await test({ factorFirst: true })).toMatchObject({ prime: false, factor: "193707721", b1: 300, b2: 2677 });
 		expect(await test({ factorFirst: true })).toMatchObject({ prime: false, iterations: 65 });
 		expect(await test({ factorFirst: true, iterations: 20 })).toMatchObject({ iterations: 20 });

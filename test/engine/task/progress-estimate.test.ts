@@ -23,6 +23,7 @@ function simulate(
 ) {
 	let now = 0;
 	setClock(() => now);
+
 	const reports: (OverallProgress & { readonly now: number })[] = [];
 	const overall = new ProgressEstimate(5_000_011, expected, (one) => reports.push({ ...one, now: now / 1_000 }));
 	for (const [stage, seconds] of stages) {
@@ -31,6 +32,7 @@ function simulate(
 			now += 1_000;
 		}
 	}
+
 	return { reports, seconds: now / 1_000 };
 }
 
@@ -76,6 +78,7 @@ it("begins where an earlier process stopped, and counts a prime's second run as 
 	);
 	expect(reports[10]).toMatchObject({ stage: "confirmation", done: 0.5 });
 	expect(reports.at(-1)?.done).toBeCloseTo(0.95);
+
 	const late: OverallProgress[] = [];
 	const overall = new ProgressEstimate(5_000_011, [...FACTORING_STAGES, ["PRP", 800]], (one) => late.push(one));
 	overall.update("PRP", 0.8);
@@ -97,6 +100,7 @@ it("corrects a wrong estimate for a test of a month within ten minutes", () => {
 	const month = 30 * 86_400;
 	let now = 0;
 	setClock(() => now);
+
 	const reports: OverallProgress[] = [];
 	const overall = new ProgressEstimate(160_000_103, [["PRP", 10 * month]], (one) => reports.push(one));
 	for (; now <= 600_000; now += 1_000) overall.update("PRP", now / 1_000 / month);

@@ -39,6 +39,7 @@ function testWith(failures: number, context: Partial<TestContext> = {}) {
 	const [fastest, safer] = [source.fastest.bind(source), source.safer.bind(source)];
 	source.fastest = async (...args) => new FaultySquarer(await fastest(...args), faults());
 	source.safer = (...args) => new FaultySquarer(safer(...args), faults());
+
 	const quiet = { dataDir: null, onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} };
 	const factoring = new Factoring({ ...quiet, loadKernel: loadFactorKernel, costs: new CostModel() });
 	const { signal } = new AbortController();
@@ -65,6 +66,7 @@ it("keeps the longer transform after a restart", { tags: "long" }, async ({ skip
 	skip(!availableKernels().includes("native-256"), "native kernels don't run here");
 	const dataDir = mkdtempSync(join(tmpdir(), "gimps-shortened-"));
 	onTestFinished(() => rmSync(dataDir, { recursive: true }));
+
 	const stop = new AbortController();
 	await expect(testWith(1, { dataDir, signal: stop.signal, onWarning: () => stop.abort() })).rejects.toThrow("abort");
 	expect(await testWith(0, { dataDir })).toMatchObject({ transformLength: 576 * K, errors: 0 });
@@ -80,6 +82,7 @@ it.each([
 	const squarer = createSquarer(exponent, { kernel: "wasm-128" });
 	const roundOffs = [row.roundOff];
 	squarer.takeRoundOff = () => roundOffs.shift() ?? 0;
+
 	const { history, log } = await run({ exponent, kind: row.kind, iterations: 100, shift: 1, squarer });
 	expect(row).toMatchObject({ rollbacks: log.length, errors: history.errors });
 });

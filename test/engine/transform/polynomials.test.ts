@@ -28,6 +28,7 @@ function lastOfSquare(squarer: TransformSquarer | BigIntSquarer, slots: readonly
 		squarer.square(1);
 		squarer.keep(slot);
 	}
+
 	void [...squarer.multiplyPolynomials(slots, slots, [...slots.slice(1).fill(-1), slots.length])];
 	squarer.load(1n);
 	squarer.multiplyByKept(slots.length);
@@ -38,6 +39,7 @@ describe("products of polynomials", () => {
 	it.each(availableKernels())(`agree with the reference in plain TypeScript for %s, seed ${SEED}`, (kernel) => {
 		const random = seeded(SEED);
 		const shapes = [256, 384].flatMap((words) => shapesFor(words, lanesOf(kernel)));
+
 		for (const [i, count] of COUNTS.entries()) {
 			const shape = shapes[i % shapes.length]!;
 			const exponent = BITS_PER_WORD * shape.length + 77;
@@ -75,6 +77,7 @@ describe("products of polynomials", () => {
 		(kernel) => {
 			const shapes = WORDS.flatMap((words) => shapesFor(words, lanesOf(kernel)));
 			expect(shapes.length).toBeGreaterThanOrEqual(COUNTS.length);
+
 			for (const [i, shape] of shapes.entries()) {
 				const exponent = BITS_PER_WORD * shape.length + 1;
 				const count = COUNTS[i % COUNTS.length] ?? 1;
@@ -88,6 +91,7 @@ describe("products of polynomials", () => {
 				});
 				const reference = new BigIntSquarer(exponent);
 				const numbers = Array.from({ length: count }, (_, k) => k);
+
 				// One factor has a coefficient of zero, and the result replaces the other factor.
 				const [first, second] = [numbers, numbers.map((k) => (k === 2 ? -1 : count + k))];
 				for (const each of [squarer, reference]) {
@@ -96,10 +100,12 @@ describe("products of polynomials", () => {
 						each.square(1);
 						each.keep(slot);
 					}
+
 					void [...each.multiplyPolynomials(first, second, first)];
 					void [...each.multiplyPolynomials(first, first, second)];
 					void [...each.multiplySlots(first.map((slot) => [slot, slot, count] as const).slice(1))];
 					void [...each.multiplySlots([[0, count, 0]]), ...each.multiplySlots([[count, 0, 0]])];
+
 					const products = first.slice(0, count / 2 + 1).map((a) => [a, count + a, a % 2 === 0 ? 0 : -1] as const);
 					each.sumProducts([
 						{ to: 2 * count, products, minus: [0] },
@@ -107,6 +113,7 @@ describe("products of polynomials", () => {
 					]);
 					each.sumProducts([{ to: count, products: [[2 * count, 0, -1]], plus: [count] }]);
 				}
+
 				for (let slot = 0; slot <= 2 * count; slot++) {
 					for (const each of [squarer, reference]) {
 						each.load(1n);
@@ -168,6 +175,7 @@ describe("products of polynomials", () => {
 			const length = polynomialLength(coefficients);
 			expect(length).toBeGreaterThanOrEqual(coefficients);
 			expect(length).toBeLessThan(2 * coefficients + 1);
+
 			const { mirrors, roots } = polynomialTables(length);
 			expect(roots).toHaveLength(2 * (length - 1));
 			expect(mirrors.map((mirror) => mirrors[mirror])).toEqual(mirrors.map((_, index) => index));

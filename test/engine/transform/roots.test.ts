@@ -12,5 +12,6 @@ test("roots of unity differ from the correctly rounded values by at most 2^-52",
 			expect(Math.abs(sin - exactSin)).toBeLessThanOrEqual(2 ** -52);
 		}
 	}
+
 	expect(exactRoot(1, 3)[0]).toBe(-0.5);
 });

@@ -33,6 +33,7 @@ async function liveThroughEvents(): Promise<void> {
 	for (const text of texts) {
 		const [name = "", node = plan.pick(NODES)] = text.split("@");
 		if (!names.includes(name)) throw new Error(`the mode assignment has no event ${name}`);
+
 		const random = new SeededRandom(plan.integer(0, 2 ** 31));
 		const kind = name in EDITS ? "edit" : "outage";
 		const happen = async (): Promise<void> => {
@@ -43,6 +44,7 @@ async function liveThroughEvents(): Promise<void> {
 		};
 		latest[kind] = latest[kind].then(happen);
 	}
+
 	await Promise.all(Object.values(latest));
 }
 

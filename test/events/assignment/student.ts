@@ -57,6 +57,7 @@ export class Student {
 		const command = [...program, "cluster", "--respond", this.#file, ...OPTIONS, "--data-dir", "data"];
 		this.#tmux("new-session", "-d", "-x", "120", "-y", "50", "-c", this.#folder, "env", "NO_COLOR=", ...command);
 		await until("the dashboard answers", () => fetch(DASHBOARD));
+
 		const viewport = { width: 1_366, height: 768 };
 		({ page: this.page } = await openPage(await launch(), `${DASHBOARD}#nodes`, { viewport }));
 		this.page.setDefaultTimeout(PATIENCE_MS);

@@ -13,7 +13,9 @@ import { listsIn } from "../../../src/gimps/known/list-files.ts";
 import { isInvalid, ListParser } from "../../../src/gimps/known/list-parser.ts";
 
 let folder: string;
-beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), "gimps-lists-"))));
+beforeAll(() => {
+	folder = mkdtempSync(join(tmpdir(), "gimps-lists-"));
+});
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Parses a list, and returns its facts and the reasons for its invalid rows. */

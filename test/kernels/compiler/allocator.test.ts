@@ -51,6 +51,7 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 		const random = seeded(seed);
 		const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
 		const ffi = loadFfi() as Ffi;
+
 		try {
 			for (let round = 0; round < 60; round++) {
 				const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
@@ -71,6 +72,7 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 				);
 				const file = join(folder, `${round}.so`);
 				writeFileSync(file, sharedObject(bytes, functions));
+
 				const run = ffi.open(file).getFunction("kernel_run", ["pointer"]);
 				const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
 				const shared = arrays.map((array) => new Uint8Array(array.buffer));
@@ -142,6 +144,7 @@ class Interpreter extends Assembler implements ScalarCode {
 			if (moved !== undefined) return moved[lane]!;
 			return name === "blend" ? b[lane]! : result(name, old[lane]!, a[lane]!, b[lane]!);
 		};
+
 		const kept = name === "blend" ? a : old;
 		this.#write(
 			target,
@@ -192,6 +195,7 @@ class Interpreter extends Assembler implements ScalarCode {
 		if (typeof operand === "number") return this.#registers[operand]!;
 		const location = this.#locations.get(operand)!;
 		if ("slot" in location) return this.#slots.get(location.slot)!;
+
 		const { inputs, table } = this.#code;
 		const first = location.offset / 8;
 		return Array.from({ length: this.#lanes }, (_, lane) => (broadcast ? table[first]! : inputs[first + lane]!));

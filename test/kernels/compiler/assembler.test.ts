@@ -9,10 +9,12 @@ it("resolves forward and backward references to labels", () => {
 	const x = new Assembler(AVX512);
 	const [start, end] = [new Label(), new Label()];
 	x.bind(start);
+
 	const conditions: readonly Condition[] = ["<", ">=", "<=", ">", "==", "!="];
 	for (const condition of conditions) x.jumpIf(condition, end);
 	x.jump(start);
 	x.call(end);
+
 	const jumps = conditions.length + 2;
 	x.mov(r9, { label: end, displacement: 16 });
 	x.vector("add", 20, 3, { label: end, displacement: 8 }, { broadcast: true });
@@ -20,8 +22,10 @@ it("resolves forward and backward references to labels", () => {
 	x.vector("swapHalves", 20, 3, { label: end, displacement: 24 });
 	const reads = 3;
 	x.align(64);
+
 	const data = x.length;
 	x.bind(end);
+
 	const decoder = new Decoder(64, x.finish(), DecoderOptions.None);
 	const instructions = Array.from({ length: jumps + reads }, () => decoder.decode());
 	const targets = instructions.slice(0, jumps).map(({ nearBranchTarget }) => Number(nearBranchTarget));

@@ -19,6 +19,7 @@ export function remainder(a: i32, b: i32, c: i32): i32 { return i32((i64(a) * b)
 it("divides numbers of either sign on both sides of 2^32", ({ skip }) => {
 	const library = openNativeLibrary("native-256");
 	skip("reason" in library, "reason" in library ? library.reason : undefined);
+
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
 	// Windows does not delete a library while it is loaded.
 	onTestFinished(() => attempt(() => rmSync(folder, { recursive: true }), undefined));
@@ -26,6 +27,7 @@ it("divides numbers of either sign on both sides of 2^32", ({ skip }) => {
 	const { extension, entryPrefix } = SYSTEMS[process.platform];
 	const file = join(folder, `code.${extension}`);
 	writeFileSync(file, (extension === "dll" ? dynamicLinkLibrary : sharedObject)(bytes, functions));
+
 	const ffi = loadFfi() as Ffi;
 	const code = ffi.open(file);
 	const globals = new BigUint64Array(8);

@@ -32,6 +32,7 @@ it("inlining preserves the results and the variables of the caller", ({ skip }) 
 	skip("reason" in library, "reason" in library ? library.reason : undefined);
 	const { bytes, functions } = compileModule(parse({ items: [SOURCE], constants: [] }), AVX2);
 	expect(functions.map(({ name }) => name).filter((name) => !name.includes("_"))).toEqual(["halve", "run"]);
+
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
 	try {
 		const file = join(folder, "code.so");

@@ -12,6 +12,7 @@ import { hasSmallFactor } from "./lucas-lehmer.ts";
 export function runConversation(text: string): string {
 	const lines: string[] = [];
 	let node = createNode(0);
+
 	/** The claims that are being checked, by exponent. */
 	const pendingClaims = new Map<number, Prime>();
 	const feed = (now: number, input: Input): void => {
@@ -20,18 +21,27 @@ export function runConversation(text: string): string {
 			lines.push(...formatOutput(output).map((line) => `\t${line}`));
 		}
 	};
+
 	for (const line of text.split("\n")) {
 		if (line.startsWith("\t")) continue;
+
 		lines.push(line);
 		const [head = "", verb = "", ...rest] = line.split(" ");
 		if (head === "" || head === "#") continue;
-		if (head === "node") node = createNode(Number(verb));
-		else if (head === "state") lines.push(`\t${formatState(node)}`);
-		else if (verb === "passes") while (node.timerAt() <= Number(head)) feed(node.timerAt(), { type: "timer" });
-		else if (verb === "verdict") {
+
+		if (head === "node") {
+			node = createNode(Number(verb));
+		} else if (head === "state") {
+			lines.push(`\t${formatState(node)}`);
+		} else if (verb === "passes") {
+			while (node.timerAt() <= Number(head)) feed(node.timerAt(), { type: "timer" });
+		} else if (verb === "verdict") {
 			feed(Number(head), { type: "verdict", claim: pendingClaims.get(Number(rest[0]))!, verdict: rest[1] as Verdict });
-		} else feed(Number(head), parseInput(verb, rest));
+		} else {
+			feed(Number(head), parseInput(verb, rest));
+		}
 	}
+
 	return lines.join("\n");
 }
 
@@ -46,6 +56,7 @@ function parseInput(verb: string, words: readonly string[]): Input {
 	if (verb === "linked" || verb === "unlinked" || verb === "connected") return { type: verb, peer: number };
 	if (verb === "found") return { type: verb, exponent: number };
 	if (verb === "start" || verb === "sleep" || verb === "wake-up" || verb === "reset") return { type: verb };
+
 	throw new Error(`unknown input: ${verb}`);
 }
 

@@ -5,6 +5,7 @@
 export function isMersennePrime(exponent: number): boolean {
 	if (exponent === 2) return true;
 	if (!isPrime(exponent) || hasSmallFactor(exponent)) return false;
+
 	const mersenne = 2n ** BigInt(exponent) - 1n;
 	let s = 4n;
 	for (let step = 2; step < exponent; step++) s = (s * s - 2n) % mersenne;

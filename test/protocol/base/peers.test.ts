@@ -14,6 +14,7 @@ describe("the peer list", () => {
 			fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
 				const peers = new Peers();
 				const lastSeenAt = new Map<number, number>();
+
 				let now = 0;
 				for (const { id, elapsedMs, kind } of steps) {
 					now += elapsedMs;
@@ -24,6 +25,7 @@ describe("the peer list", () => {
 						peers.delete(id);
 						lastSeenAt.delete(id);
 					}
+
 					const stale = [...lastSeenAt].filter(([, at]) => now - at > 10_000).map(([peer]) => peer);
 					expect(peers.stale(now, 10_000).map((peer) => peer.id)).toEqual(stale);
 					expect(peers.size).toBe(lastSeenAt.size);
@@ -40,6 +42,7 @@ describe("the peer list", () => {
 		expect(peers.stale(12_000, 10_000)).toEqual([]);
 		expect(peers.stale(15_001, 10_000).map((peer) => peer.id)).toEqual([1]);
 		expect(peers.stale(22_001, 10_000).map((peer) => peer.id)).toEqual([1, 2]);
+
 		peers.markSeen(22_001, 2, false);
 		expect(peers.stale(32_002, 10_000).map((peer) => peer.id)).toEqual([1, 2]);
 	});
@@ -49,9 +52,11 @@ describe("the peer list", () => {
 		for (let id = 0; id < MAX_PEERS + 5; id++) {
 			expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
 		}
+
 		for (let id = MAX_PEERS; id < 2 * MAX_PEERS; id++) peers.markSeen(0, id, true);
 		expect(peers.size).toBe(MAX_PEERS);
 		expect(peers.markSeen(1, 0, false)?.lastSeenAt).toBe(1);
+
 		peers.clear();
 		expect([...peers]).toEqual([]);
 	});

@@ -30,6 +30,7 @@ describe("the routines", () => {
 			fc.property(fc.array(fc.double({ min: 0, max: 70_000, noNaN: true }), { maxLength: 50 }), (delays) => {
 				const routines = new Routines(TIMING, () => 0.25);
 				routines.start(1.79e12);
+
 				let now = 1.79e12;
 				for (const delayMs of delays) {
 					now += delayMs;
@@ -40,6 +41,7 @@ describe("the routines", () => {
 				}
 			}),
 		);
+
 		const regular = new Routines(TIMING, () => 0);
 		regular.start(0);
 		expect(regular.due(300)).toContainEqual("evict");

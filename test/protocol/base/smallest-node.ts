@@ -75,20 +75,24 @@ const transport = new Transport(
 function receive(link: Link, line: string): void {
 	const received = readLine(line, READERS);
 	if (received.kind === "fault") return;
+
 	const peer = received.kind === "message" ? received.message.msg_forwarder : received.forwarder;
 	if (peer === id) {
 		if (link.dialled === null) transport.send([link.link], node.createMessage("PONG", null));
 		addresses.delete(link.dialled ?? "");
 		return transport.hangUp(link.link, "it is this node itself");
 	}
+
 	const isFirst = link.peer === null;
 	if (!isFirst && peer !== link.peer) return;
+
 	[link.peer, link.lastSeenAt] = [peer, performance.now()];
 	transport.trust(link.link);
 	if (isFirst) feed({ type: "connected", peer });
 	if (received.kind === "unknown") feed({ type: "alive", peer });
 	else feed({ type: "message", message: received.message }, link);
 	if (isFirst) feed({ type: "linked", peer }, link);
+
 	const surplus = linksTo(peer).filter((other) => other !== activeLinkTo(peer));
 	if (surplus.length > 1 || (id < peer && link === activeLinkTo(peer))) {
 		for (const other of surplus) transport.hangUp(other.link, "one is enough");

@@ -38,17 +38,22 @@ it("follows a configured address from its first dial to the loss of its peer", (
 		failure: null,
 	});
 	expect(stored(node)).toEqual([]);
+
 	for (const address of [ADDRESS, NAME]) fail(node, "timeout", address);
 	expect(shown(node)).toMatchObject({ state: "failed", failure: { cause: "timeout" } });
+
 	const peer = answer(node);
 	node.pass(20 * SECOND);
 	peer.send("PING");
+
 	const lastSeenAt = unixMs(node);
 	expect(shown(node)).toMatchObject({ id: 7, state: "connected", lastSeenAt, failure: null });
+
 	peer.answersPings = false;
 	node.pass(15 * SECOND);
 	expect(shown(node)).toMatchObject({ state: "failed", lastSeenAt, failure: { cause: "silent" } });
 	expect(shown(node, NAME)).toMatchObject({ state: "failed", lastSeenAt: null });
+
 	node.clear();
 	fail(node, "timeout");
 	expect(node.events("peer-missed"), "the same cause is news again").toHaveLength(1);
@@ -90,6 +95,7 @@ it("stores the last-seen time of connected peers by the minute", () => {
 		{ id: 7, lastSeenAt: startedAt + SECOND },
 		{ id: 8, contact: "indirect", lastSeenAt: startedAt },
 	]);
+
 	node.pass(MINUTE);
 	expect(stored(node).map(({ lastSeenAt }) => lastSeenAt - startedAt)).toEqual([MINUTE, MINUTE]);
 });
@@ -145,8 +151,10 @@ describe("a peer from the DHT", () => {
 		node.feed({ type: "addresses-found", addresses: [address], isBack: false });
 		node.pass(0);
 		expect(stored(node)).toEqual([]);
+
 		answer(node, { swarmKey, id, address: `udp:${ADDRESS}`, isRelayed });
 		node.pass(MINUTE);
+
 		const dht = { join: "club", udpAddress: isRelayed ? null : ADDRESS };
 		expect(stored(node)).toEqual([{ address, id, isLost: true, dht, lastSeenAt: unixMs(node) }]);
 	});
@@ -198,6 +206,7 @@ it("stores peers that have answered first, then those that dialled in, each with
 	node.pass(SECOND);
 	node.connect({ id: 8 });
 	node.now++;
+
 	const last = node.connect({ id: 9 });
 	last.close();
 	node.pass(SECOND);

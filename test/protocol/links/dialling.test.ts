@@ -40,6 +40,7 @@ describe("address guessing", () => {
 		const node = plain();
 		node.connect({ id, host: "198.51.100.1" }).close();
 		expect(dials(node)).toEqual(addresses);
+
 		node.now += 2 * SECOND;
 		for (const address of addresses) node.feed({ type: "dial-failed", address, reason: "refused" });
 		node.jump(MINUTE);
@@ -50,6 +51,7 @@ describe("address guessing", () => {
 		const node = plain();
 		node.random = () => 0;
 		tell(informer(node, { host: "::1", loopback: true }), 7000);
+
 		const tried: string[] = [];
 		for (let round = 0; round < 12; round++, node.pass(SECOND)) {
 			for (const address of dials(node)) {
@@ -137,15 +139,19 @@ it("dials on wake-up and forgets addresses on reset", () => {
 	node.clear();
 	node.jump(MINUTE);
 	expect(node.of("dial")).toEqual([]);
+
 	node.feed({ type: "wake-up" });
 	expect(node.of("dial")).toHaveLength(1);
+
 	tell(informer(node), 7000, "198.51.100.1:1");
 	node.feed({ type: "addresses-found", addresses: [addressOfKey(keyOf("ann"))], isBack: false });
 	expect(dials(node)).toHaveLength(3);
+
 	node.feed({ type: "reset" });
 	for (const address of ["198.51.100.1:1", addressOfKey(keyOf("ann"))]) {
 		node.feed({ type: "dial-failed", address, reason: "" });
 	}
+
 	node.jump(MINUTE);
 	expect(dials(node)).toEqual([]);
 });
@@ -198,6 +204,7 @@ describe("the list of TCP addresses", () => {
 		else list.addLearned(start, "1", LEARNED);
 		if (reason === "has answered") list.entries.get("1")!.contact = "answered";
 		if (reason === "has dialled this node") list.addLearned(start, "1", { ...LEARNED, wasLinked: true });
+
 		const pauses = [0, 80 * SECOND, 10 * MINUTE - 31 * SECOND].map((ms) => pauseAfterFailure(list, start + ms));
 		expect(pauses).toEqual([SECOND, 10 * SECOND, 30 * SECOND]);
 		expect(take(list, start + 10 * MINUTE)).toEqual([]);
@@ -231,12 +238,15 @@ describe("the list of TCP addresses", () => {
 	it("keeps the nearest source and the latest id", () => {
 		const list = listOf("1", "2");
 		list.onAnswered("2", 2);
+
 		for (const address of ["1", "2"]) {
 			list.addLearned(0, address, { ...LEARNED, id: 7, learnedFrom: "private" });
 			list.addLearned(0, address, { ...LEARNED, id: 8 });
 		}
+
 		list.onIdTaken("unknown", 9);
 		expect([...list.entries.values()]).toMatchObject([{ id: 8, learnedFrom: "private" }, { id: 2 }]);
+
 		list.onIdTaken("2", 9);
 		expect(list.entries.get("2")!.id).toBe(9);
 	});
@@ -246,6 +256,7 @@ describe("the list of TCP addresses", () => {
 		list.addConfigured(0, "configured:7");
 		for (const address of ["dialling", "configured:7"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
 		list.entries.get("dialling")!.state = "dialling";
+
 		for (const address of ["guess", "answered", "advertised"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
 		list.addLearned(0, "other", LEARNED);
 		list.onAnswered("answered", 7);
@@ -259,8 +270,10 @@ describe("the list of TCP addresses", () => {
 		for (let id = 0; id < 257; id++) list.addRestored(id, { address: String(id), id });
 		link(list, "0");
 		for (const address of ["heard of", "new"]) list.addLearned(300, address, LEARNED);
+
 		const kept = ["0", "1", "2", "256", "heard of", "new"].filter((address) => list.entries.has(address));
 		expect(kept).toEqual(["0", "2", "new"]);
+
 		for (const address of list.entries.keys()) link(list, address);
 		list.addLearned(0, "too many", LEARNED);
 		expect(list.entries.size).toBe(256);
@@ -278,6 +291,7 @@ describe("the list of TCP addresses", () => {
 		pauseAfterFailure(list);
 		for (const address of ["elsewhere", "configured:7"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
 		list.addLearned(0, "configured:7", { ...LEARNED, id: 9 });
+
 		const dialled = [0, SECOND].map((now) => list.takeDue(now, now + 1, 8, (id) => id === 9));
 		expect(dialled).toEqual([["elsewhere"], ["configured:7"]]);
 	});
@@ -296,6 +310,7 @@ describe("the list of TCP addresses", () => {
 		link(list, take(list, 0, 1)[0]!);
 		list.addConfigured(0, "2");
 		expect(link(list, take(list, 0, 1)[0]!)).toBeNull();
+
 		list.addLearned(1, "3", LEARNED);
 		expect(take(list, 1, 2)).toEqual(["3"]);
 	});
@@ -308,9 +323,11 @@ describe("the list of TCP addresses", () => {
 			link(list, take(list, start, 1)[0]!);
 			list.addLearned(start, "2", LEARNED);
 			expect(take(list, start, 0)).toEqual([]);
+
 			const rotated = [1, 2_000, 2_001, 6_000, 6_001].map((ms) => {
 				const [address] = take(list, start + ms, 1);
 				if (address === undefined) return undefined;
+
 				const dropped = link(list, address)!;
 				list.onDropped(dropped);
 				list.onLost(start + ms, dropped);
@@ -341,6 +358,7 @@ describe("the list of nodes in the DHT", () => {
 		const list = listOf(limits, ...times(30, String));
 		const opened = times(9, () => take(list, 0).map((address) => list.onLinked(0, address)));
 		expect(opened.flat()).toHaveLength(min);
+
 		const closed = times(max - min + 1, (index) => list.onLinked(0, `inbound ${index}`));
 		expect(closed).toEqual([...times(max - min, () => null), `inbound ${max - min - 1}`]);
 		expect(list.onLinked(0, "inbound 0")).toBeNull();
@@ -351,8 +369,10 @@ describe("the list of nodes in the DHT", () => {
 		const list = listOf(DHT_LINKS, "a");
 		const pauses = [0, MINUTE, 60 * MINUTE].map((now) => [take(list, now), pauseAfterLoss(list, now)][1]);
 		expect(pauses).toEqual([5 * SECOND, MINUTE, 10 * MINUTE]);
+
 		list.onFound(60 * MINUTE, ["a"], false);
 		expect(list.nextDueAt).toBe(60 * MINUTE + 5 * SECOND);
+
 		list.onFound(60 * MINUTE, [], true);
 		expect(take(list, 60 * MINUTE)).toEqual(["a"]);
 		expect(pauseAfterLoss(list, 60 * MINUTE)).toEqual(5 * SECOND);
@@ -379,6 +399,7 @@ describe("the list of nodes in the DHT", () => {
 		expect(Math.round(list.nextDueAt)).toBe(15 * MINUTE);
 		expect(list.onLinked(15 * MINUTE, "later inbound")).toBeNull();
 		expect(list.onLinked(15 * MINUTE, take(list, 15 * MINUTE)[0]!)).toBe("later inbound");
+
 		const alone = listOf({ min: 2, max: 9 }, "a");
 		alone.onLinked(0, "inbound");
 		expect(take(alone, 20 * MINUTE).map((address) => alone.onLinked(20 * MINUTE, address))).toEqual([null]);
@@ -422,8 +443,10 @@ it("redials a configured address after its node moves", () => {
 	const connect = (address: string, id: number) => node.connect({ direction: "dialled", address, id });
 	for (const peer of [connect(a, 7_001), connect(b, 7_002)]) peer.close();
 	node.pass(SECOND);
+
 	// The two machines have swapped their addresses, and one of them is up a little earlier.
 	expect(dialledSoFar(node)).toEqual([a, b, a, b]);
+
 	connect(a, 7_002);
 	node.feed({ type: "dial-failed", address: b, reason: "refused" });
 	node.clear();
@@ -434,6 +457,7 @@ it("redials a configured address after its node moves", () => {
 it("keeps at most 8 dialled links after an outage", () => {
 	const restoredPeers = times(24, (index) => ({ address: `203.0.113.${index}:5001`, id: 7_000 + index }));
 	const node = new ScriptedNode({ ...NO_WORK, restoredPeers });
+
 	// Each dial times out after 5 s, until the network is back and those that are under way succeed.
 	const pending: string[][] = [];
 	for (let second = 0; second < 60 && pending.flat().length <= 16; second++) {
@@ -444,9 +468,11 @@ it("keeps at most 8 dialled links after an outage", () => {
 		}
 		node.pass(SECOND);
 	}
+
 	for (const { address, id } of restoredPeers) {
 		if (pending.flat().includes(address)) node.connect({ direction: "dialled", address, id });
 	}
+
 	node.pass(MINUTE);
 	expect(node.core.status().links.length).toBeLessThanOrEqual(8);
 });
@@ -455,6 +481,7 @@ it("does not report a connected peer as unreachable", () => {
 	const address = "peer.example:7000";
 	const node = new ScriptedNode({ ...NO_WORK, peers: [address] });
 	node.connect({ id: 7_000 }).proveKey();
+
 	// The peer withholds its proof on the second link, as this node does.
 	const second = node.open({ id: 7_000, direction: "dialled", address, answersPings: false });
 	second.send("KEY", { key: keyOf("peer 7000"), challenge: keyOf("second challenge") });
@@ -468,6 +495,7 @@ it("keeps a configured address bound to its node", () => {
 	const node = new ScriptedNode({ ...NO_WORK, peers: [a, b] });
 	const first = node.connect({ direction: "dialled", address: a, id: 7_001 });
 	first.close();
+
 	node.connect({ id: 7_001 });
 	node.connect({ direction: "dialled", address: b, id: 7_002 });
 	node.clear();
@@ -484,6 +512,7 @@ describe("a node with enough links", () => {
 		const peers = ["a.example:1", "b.example:1"];
 		const node = plain({ links: 2, peers, restoredPeers: [{ address: LOST, id: 7_000, isLost: true }] });
 		expect(dials(node)).toEqual([...peers, LOST]);
+
 		for (const [index, address] of peers.entries()) node.connect({ direction: "dialled", address, id: FRIEND + index });
 		node.clear();
 		return { node, lost: node.open({ direction: "dialled", address: LOST, id: 7_000, answersPings: false }) };
@@ -597,15 +626,18 @@ describe("links that keep breaking at once", () => {
 		const list = new TcpAddresses(() => 0);
 		const learned = { "a:1": 1, "b:1": 1, "c:1": 1, "other:2": 2 };
 		list.addConfigured(0, "configured:1");
+
 		for (const [each, id] of [...Object.entries(learned), ["configured:1", 1] as const]) {
 			list.addLearned(0, each, { id, learnedFrom: "private", wasLinked: true });
 		}
+
 		for (const each of ["a:1", "b:1", "c:1"]) {
 			list.take(0, each);
 			list.onAnswered(each, 1);
 			list.entries.get(each)!.history.failure = { cause: "unknown", hint: "" };
 			list.onLost(0, each);
 		}
+
 		// Anybody can claim an id, so that never postpones a configured address.
 		expect([...list.entries.values()].map(({ dueAt }) => dueAt / SECOND)).toEqual([0, 10, 10, 10, 0]);
 	});

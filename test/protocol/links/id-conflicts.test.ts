@@ -97,6 +97,7 @@ describe("the redial of an address that has rejected this node's id", () => {
 		first.send("PONG", null, { msg_id_taken: true });
 		first.close();
 		node.msUntil(() => dialsOf(node).length === 2);
+
 		const { link } = node.open(dial);
 		const breakLink = () => node.feed({ type: "closed", link, reason: "ECONNRESET" });
 		return { node, breakLink, address: () => node.core.addresses(node.now)[0] };
@@ -151,6 +152,7 @@ it.for([
 	node.connect({ id: ID, ...first }).proveKey(KEY.key);
 	connectAgain(node, { direction: "dialled", address: ADDRESS, ...second });
 	node.pass(12 * SECOND);
+
 	const holder = "address" in first ? first.address : first.host;
 	const suspicion = { cause: "duplicate-id", hint: expect.stringMatching(`at ${holder} .*harmless`) };
 	expect(failureOf(node)).toEqual(isSuspected ? suspicion : null);
@@ -183,6 +185,7 @@ it.for([
 	const address = "10.0.0.1:5000";
 	const node = new ScriptedNode(NO_WORK);
 	node.restart(source === "configured" ? { peers: [address] } : { restoredPeers: [{ address, id: ID }] });
+
 	const dialled = node.open({ direction: "dialled", address, id: 5000, answersPings: false });
 	const { msg_id } = node.of("send").at(-1).message;
 	node.open({ id: 5000 }).send("PING", null, { msg_id });

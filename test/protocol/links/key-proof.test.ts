@@ -22,6 +22,7 @@ class Party {
 		this.id = id;
 		this.key = keyOf(`node ${id}`);
 		this.#onSend = onSend;
+
 		const options = {
 			id,
 			key: this.key,
@@ -62,7 +63,9 @@ class Party {
 			if (output.type === "verify") {
 				this.feed({ type: "verified", id: output.id, isValid: signature(output.key, output.text) === output.sig });
 			}
-			if (output.type === "send") for (const { link } of output.to) this.#onSend(link, output.message);
+			if (output.type === "send") {
+				for (const { link } of output.to) this.#onSend(link, output.message);
+			}
 		}
 	}
 }
@@ -79,8 +82,10 @@ it.for([
 	const deliverAll = (): void => {
 		for (let next = inFlight.shift(); next !== undefined; next = inFlight.shift()) next();
 	};
+
 	const [one, other] = [new Party(dialler!, forwardFrom(0)), new Party(listener!, forwardFrom(1))];
 	parties.push(one, other);
+
 	const greet = (link: number): void => {
 		for (const [from, to] of [
 			[one, other],
@@ -92,6 +97,7 @@ it.for([
 		}
 		deliverAll();
 	};
+
 	other.open(DIRECT_LINK, "accepted");
 	one.open(DIRECT_LINK, "dialled");
 	greet(DIRECT_LINK);

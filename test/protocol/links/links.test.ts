@@ -23,6 +23,7 @@ describe("reaching 100 penalty points", () => {
 		node.now += 10 * MINUTE;
 		offend(second, 2);
 		expect(second.isOpen).toBe(true);
+
 		offend(second, 1);
 		expect(reasons(node)).toEqual([[2, "too many faults"]]);
 		expect(node.of("ban")).toEqual([{ type: "ban", host: HOST, forMs: HOUR }]);
@@ -80,8 +81,10 @@ it("faster PONGs and new primes raise link quality", () => {
 	const ann = node.open({ direction: "dialled" });
 	const qualities = (): unknown[] => node.of("link-quality").map(({ link, quality }) => ({ link, ...quality }));
 	expect(qualities()).toEqual([{ link: ann.link, kind: "answers", afterMs: 0 }]);
+
 	const bob = node.connect();
 	bob.answersPings = false;
+
 	for (const afterMs of [30, 30, 20]) {
 		node.clear();
 		node.msUntil(() => bob.got("PING").length > 0);
@@ -91,6 +94,7 @@ it("faster PONGs and new primes raise link quality", () => {
 		times(2, () => bob.send("PONG"));
 	}
 	expect(qualities()).toEqual([{ link: bob.link, kind: "answers", afterMs: 20 }]);
+
 	node.clear();
 	bob.send("PRIME", 13);
 	node.feed({ type: "verdict", exponent: 13, verdict: "prime", outcome: null });
@@ -103,6 +107,7 @@ it("slow or unsolicited PONGs don't raise link quality", () => {
 	const ann = node.connect();
 	ann.send("PONG");
 	expect(node.of("link-quality")).toEqual([]);
+
 	node.pass(11 * SECOND);
 	expect(node.of("link-quality")).toHaveLength(1);
 });
@@ -110,6 +115,7 @@ it("slow or unsolicited PONGs don't raise link quality", () => {
 it("evicts a peer after 10 s of silence", () => {
 	const node = new ScriptedNode(PLAIN);
 	node.pass(500);
+
 	const ann = node.connect();
 	ann.answersPings = false;
 	expect(node.msUntil(() => !ann.isOpen)).toBe(11 * SECOND);
@@ -133,6 +139,7 @@ it("time asleep does not count as silence", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.connect();
 	ann.answersPings = false;
+
 	node.pass(6 * SECOND);
 	node.feed({ type: "sleep" });
 	node.now += HOUR;
@@ -165,6 +172,7 @@ describe("a second link to a peer", () => {
 		node.feed({ type: "verdict", exponent: 13, verdict: "prime", outcome: null });
 		first.answersPings = false;
 		node.pass(4_500);
+
 		const second = node.connect({ id: first.id });
 		expect(second.got("PONG")).toHaveLength(1);
 		expect(second.got("PRIME").map(({ data }) => data)).toEqual([13, 2]);
@@ -177,6 +185,7 @@ describe("a second link to a peer", () => {
 			const timing = { ...TIMING, pingEveryMs: 2 * SECOND, evictEveryMs: 500, staleAfterMs: 3 * SECOND };
 			const node = new ScriptedNode({ ...PLAIN, timing });
 			node.pass(10 * SECOND + phaseMs);
+
 			const first = node.connect({ answersPings: false });
 			node.connect({ id: first.id });
 			node.pass(10 * SECOND);
@@ -188,6 +197,7 @@ describe("a second link to a peer", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const first = node.connect({ id: 1, answersPings: false });
 		node.pass(3_500);
+
 		const second = node.connect({ id: first.id });
 		second.proveKey(ANN);
 		node.clear();
@@ -204,6 +214,7 @@ describe("a second link to a peer", () => {
 		const [, second] = [dial(), dial()];
 		if (how === "proved a key") second.proveKey(ANN);
 		node.pass(3 * SECOND);
+
 		const third = node.connect({ id: 1 });
 		third.proveKey(ANN);
 		third.send("PING");
@@ -214,6 +225,7 @@ describe("a second link to a peer", () => {
 	it("survives a delayed PRIME on the first link", () => {
 		const node = new ScriptedNode({ workers: 0, secondsPerTest: 100 });
 		node.connect().send("PRIME", 216_091, { msg_originator: 7000 });
+
 		const first = node.connect({ answersPings: false });
 		first.send("PRIME", 216_091);
 		node.pass(SECOND);
@@ -227,6 +239,7 @@ describe("a second link to a peer", () => {
 		const node = new ScriptedNode({ workers: 0, dhtLinks: { min: 1, max: 2 } });
 		const [first, second] = times(2, () => node.connect({ swarmKey: ANN, id: idOfKey(ANN) })) as [Peer, Peer];
 		second.have();
+
 		first.close();
 		node.feed({ type: "addresses-found", addresses: [addressOfKey(EVE)], isBack: false });
 		node.pass(0);
@@ -240,11 +253,13 @@ describe("a second link to a peer", () => {
 		const opened = { swarmKey: ANN, id: idOfKey(ANN), address: "udp:a:1" };
 		node.feed({ type: "addresses-found", addresses: [addressOfKey(ANN)], isBack: false });
 		node.pass(0);
+
 		const links = (["dialled", "accepted"] as const).map((direction) => node.connect({ ...opened, direction }));
 		node.pass(20 * SECOND);
 		expect(links.map(({ isOpen }) => isOpen)).toEqual([true, false]);
 		expect(node.of("dial")).toHaveLength(1);
 		expect(links[0]!.got("KEY")).toEqual([]);
+
 		links[0]!.close();
 		expect(node.msUntil(() => node.of("dial").length > 1)).toBe(3_750);
 	});
@@ -268,6 +283,7 @@ describe("a link that claims a taken id", () => {
 		times(40, (index) => second.send("PRIME", 2, { msg_originator: 7000 + index }));
 		expect(node.core.status().peers).toHaveLength(1);
 		expect(second.got("WANT")).toEqual([]);
+
 		node.clear();
 		second.proveKey(ANN);
 		expect(node.core.status().peers).toHaveLength(30);
@@ -298,13 +314,16 @@ describe("a link that claims a taken id", () => {
 		const first = node.connect({ id: 1 });
 		first.proveKey(ANN);
 		node.delayed.add("verify");
+
 		const proved = node.open({ id: 1, direction: "dialled" });
 		proved.proveKey(ANN);
 		first.close();
+
 		const impostor = node.connect({ id: 1 });
 		node.release();
 		node.feed({ type: "rumour" });
 		expect(proved.got("PRIME").filter(({ ttl }) => ttl > 0)).toHaveLength(1);
+
 		node.pass(3 * SECOND);
 		expect(reasons(node)).toEqual([[impostor.link, "its id is taken"]]);
 	});
@@ -327,6 +346,7 @@ describe("a key proof", () => {
 			const node = new ScriptedNode(options);
 			node.connect().send("PROOF", PROOF);
 			node.partner().send("PROOF", PROOF);
+
 			const ann = node.connect();
 			ann.proveKey();
 			ann.send("PROOF", PROOF);
@@ -339,6 +359,7 @@ describe("a key proof", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [echo, ann] = [node.connect(), node.connect()];
 		echo.proveKey(node.key);
+
 		node.delayed.add("verify");
 		ann.proveKey();
 		ann.close();
@@ -354,8 +375,9 @@ describe("a key proof", () => {
 	])("leaves a duplicate key to the lower id: %o", ({ id, isGenuine, hasDuplicateKey }) => {
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.connect({ id, binding: "private" });
-		if (isGenuine) peer.proveKey(node.key, "private");
-		else {
+		if (isGenuine) {
+			peer.proveKey(node.key, "private");
+		} else {
 			// It has the node sign its own challenge, and sends that signature back.
 			peer.send("KEY", { key: node.key, challenge: keyOf("challenge") });
 			peer.send("PROOF", peer.got("PROOF")[0]!.data);
@@ -377,6 +399,7 @@ describe("a key proof", () => {
 			const node = new ScriptedNode({ workers: 0 });
 			const ann = node.connect({ id: 70_000 });
 			ann.proveKey(ANN);
+
 			ann.close();
 			if (fate === "is evicted") node.pass(11 * SECOND);
 			if (fate === "is forgotten in a reset") node.feed({ type: "reset" });
@@ -393,6 +416,7 @@ it("handles an initial HAVE once", () => {
 	ann.have({ forks: [EVE] });
 	expect(ann.got("WANT")).toHaveLength(1);
 	expect(node.of("message-received")).toMatchObject([{ duplicate: false }]);
+
 	ann.close();
 	node.learn(OPEN[0]!);
 	node.clear();
@@ -407,8 +431,10 @@ it("splits messages for version 1 peers", () => {
 		node.author(name).publish([3, "X"]);
 		node.author(name).lease([300_000]);
 	}
+
 	node.author("eve").fork();
 	node.pass(2 * SECOND);
+
 	const old = node.partner({
 		version: undefined,
 		leases: undefined,
@@ -421,10 +447,12 @@ it("splits messages for version 1 peers", () => {
 	]);
 	old.send("WANT", { key: EVE, from: 0, pages: 1 });
 	old.send("LEASE", node.author("dan").signLease([]), { msg_originator: 7000, ttl: 8 });
+
 	node.pass(SECOND);
 	expect(old.got("LEASE")).toMatchObject(times(2, () => ({ data: [{}], ttl: 8, version: 1 })));
 	expect(old.got("WANT")).toMatchObject(times(2, () => ({ data: [expect.anything()], version: 1 })));
 	expect(old.got("RESULT").map(({ data }) => data.length)).toEqual([1, 1, 1, 1, 2]);
+
 	const [first, second] = old.got("LEASE").map(({ msg_id }) => msg_id);
 	expect(second! - first!).toBe(1);
 	expect(node.of("fault")).toEqual([]);
@@ -437,12 +465,14 @@ it("holds greetings while asleep", () => {
 	ann.sendLine("?");
 	ann.send("PRIME", 2);
 	ann.have();
+
 	ann.proveKey();
 	bob.have();
 	times(33, () => eve.have());
 	node.feed({ type: "wake-up" });
 	node.clear();
 	node.pass(3 * SECOND);
+
 	const types = node
 		.of("message-received")
 		.map(({ message }) => message.msg_type)
@@ -458,10 +488,12 @@ it("withholds its proof from a link that switches ids", () => {
 	const [bAtA, aAtB] = [a.connect({ id: 5001 }), b.connect({ id: 5000 })];
 	bAtA.proveKey(b.key);
 	aAtB.proveKey(a.key);
+
 	const [toA, toB] = [a.open({ id: 5001 }), b.open({ id: 5000 })];
 	toB.send("KEY", { key: a.key, challenge: keyOf("any") });
 	toA.send("KEY", toB.got("KEY")[0]!.data);
 	expect(toA.got("PROOF")).toEqual([]);
+
 	toA.send("PING", null, { msg_forwarder: 7777, msg_originator: 7777 });
 	for (const { data } of toA.got("PROOF")) toB.send("PROOF", data);
 	b.pass(30 * SECOND);
@@ -481,6 +513,7 @@ it("keeps the signed introduction after a reconnect", () => {
 		node.pass(3 * SECOND);
 		if (round === 0) peer.close();
 	}
+
 	const other = node.partner();
 	other.proveKey();
 	node.pass(3 * SECOND);

@@ -28,13 +28,17 @@ describe("a node", () => {
 			node.clear();
 			node.feed({ type: "dial-failed", address: at(1), reason: "timeout" });
 			node.msUntil(() => node.of("dial").length > 0);
-			if (how === "answers") answer(node, 1);
-			else {
+
+			if (how === "answers") {
+				answer(node, 1);
+			} else {
 				node.feed({ type: "dial-failed", address: at(1), reason: "timeout" });
 				node.connect({ host: hostOf(1), id: 1 });
 			}
+
 			node.expectFrom(node.now + 3 * SECOND, () => !substitutes[0]!.isOpen);
 			expect(substitutes[1]!.isOpen).toBe(how === "dials in");
+
 			const probes = [2, 9].map((id) => node.open({ id }));
 			for (const probe of probes) probe.send("PING", null, { msg_peers: [] });
 			expect(probes.map(({ isOpen }) => isOpen)).toEqual([false, true]);
@@ -136,8 +140,10 @@ describe("with enough links", () => {
 	])("when %s answers a probe, goes on immediately with the others that matter", ([, restored, expected]) => {
 		const dialler = satisfied(restored);
 		expect(dialler.due()).toEqual([at(2)]);
+
 		dialler.book.onRedundant(0, at(2), 2);
 		dialler.book.onLost(0, at(2));
+
 		const dials = dialler.failFor(25);
 		expect(dials[0]).toEqual([0, at(3)]);
 		expect(new Set(dials.map(([, address]) => address))).toEqual(new Set(expected.map(at)));
@@ -175,6 +181,7 @@ describe("with enough links", () => {
 		dialler.fail(at(2), "the peer is full");
 		expect(dialler.failFor(20)).toEqual([]);
 		expect([1, 2].map((id) => (dialler.hear(id), dialler.book.hasPartedFrom(id)))).toEqual([false, true]);
+
 		dialler.linked.clear();
 		expect(dialler.failFor(4)).toEqual([[3, at(2)]]);
 	});
@@ -235,6 +242,7 @@ describe("a configured address", () => {
 			dialler.fail(at(1));
 			dialler.hear(1, false, at(9));
 			expect(dialler.due()).toEqual(hasMoved ? [] : [at(9)]);
+
 			dialler.answer(1, at(9));
 			expect([dialler.due(10 * MINUTE - SECOND), dialler.due(SECOND)]).toEqual([[], [at(1)]]);
 		},
@@ -249,6 +257,7 @@ describe("a configured address", () => {
 		dialler.now = HOUR;
 		dialler.book.tcp.addConfigured(HOUR, address);
 		dialler.due();
+
 		for (const seconds of pauses) {
 			dialler.book.onLost(dialler.now, address, SELF);
 			dialler.book.tcp.onOwnIdMet(dialler.now, address);
@@ -261,12 +270,15 @@ it("a full list forgets the peer that has been absent longest, and does not coun
 	const peers = times(256, (id) => ({ address: `lab:${id + 1}`, id, lastSeenAt: id === 100 ? -HOUR : -MINUTE }));
 	const dialler = new Dialler(8, [], peers.slice(1));
 	dialler.book.tcp.addConfigured(0, at(1));
+
 	const forgotten = () => {
 		const kept = new Set(dialler.book.addressesToStore(0).map(({ address }) => address));
 		return peers.slice(1).filter(({ address }) => !kept.has(address));
 	};
+
 	dialler.hear(2);
 	expect(forgotten()).toEqual([]);
+
 	dialler.answer(2);
 	dialler.hear(3);
 	expect(forgotten()).toEqual([peers[100]]);
@@ -345,6 +357,7 @@ describe("a new node with its two links", () => {
 		dialler.hear(3);
 		expect(dialler.due()).toEqual([at(3)]);
 		expect(dialler.book.isExtraDial(at(3)), "a rotation cannot be declined").toBe(false);
+
 		dialler.book.tcp.onOwnIdMet(0, at(3));
 		dialler.hear(4);
 		expect(dialler.due(afterMs)).toEqual(dials);
@@ -354,6 +367,7 @@ describe("a new node with its two links", () => {
 		const dialler = linked();
 		dialler.book.restore(0, [lost(3), lost(4)]);
 		expect(dialler.due(), "only the probe").toEqual([at(3)]);
+
 		dialler.linked.clear();
 		dialler.hear(1, false, at(9));
 		expect(dialler.due()).toEqual([]);

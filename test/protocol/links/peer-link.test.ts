@@ -17,12 +17,16 @@ describe("a link", () => {
 	it("times out, excluding time spent suspended", () => {
 		const [fresh, bound] = [open(0, 1), open(0, 2)];
 		bound.peer = 7;
+
 		const silentAt = (now: number): PeerLink[] => [fresh, bound].filter((link) => link.isSilent(now, 5_000));
 		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS)).toEqual([bound]);
+
 		bound.markSeen(6_000);
 		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1)).toEqual([fresh]);
+
 		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_TIMEOUT_MS + 1, 2);
 		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1)).toEqual([]);
+
 		// The extension never exceeds the silence itself.
 		for (const link of [fresh, bound]) link.extendDeadline(FIRST_MESSAGE_TIMEOUT_MS + 1, 1e9);
 		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1 + 5_001)).toEqual([bound]);
@@ -33,7 +37,11 @@ describe("a link", () => {
 		let taken = 0;
 		while (link.takeToken(0, "PRIME", PRIME_RATE)) taken++;
 		expect(taken).toBe(PRIME_RATE.burst);
-		for (let now = 0; now < 10_000; now += 2) if (link.takeToken(now, "PRIME", PRIME_RATE)) taken++;
+
+		for (let now = 0; now < 10_000; now += 2) {
+			if (link.takeToken(now, "PRIME", PRIME_RATE)) taken++;
+		}
+
 		expect(taken - PRIME_RATE.burst).toBeLessThanOrEqual(10 * PRIME_RATE.perSecond);
 		expect(taken - PRIME_RATE.burst).toBeGreaterThanOrEqual(10 * PRIME_RATE.perSecond - 1);
 	});

@@ -25,6 +25,7 @@ describe("penalty points", () => {
 	it("are kept for recent hosts only", () => {
 		const scores = new PenaltyScores();
 		for (let host = 0; host <= MAX_OFFENDERS; host++) scores.add(0, `host ${host}`, "not-json");
+
 		const remembered = Array.from({ length: MAX_OFFENDERS + 1 }, (_, host) => scores.points(0, `host ${host}`)).filter(
 			(points) => points > 0,
 		);

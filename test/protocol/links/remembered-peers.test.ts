@@ -32,6 +32,7 @@ function countDials(node: ScriptedNode, ms: number, reason: string): number {
 		count += dials.length;
 		node.pass(SECOND);
 	}
+
 	return count;
 }
 

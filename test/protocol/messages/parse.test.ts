@@ -54,11 +54,15 @@ describe("a line", () => {
 
 	it("never makes the parser throw", async () => {
 		await fc.assert(
-			fc.property(fc.string({ unit: "binary" }), (line) => void parseMessage(line)),
+			fc.property(fc.string({ unit: "binary" }), (line) => {
+				parseMessage(line);
+			}),
 			{ numRuns: 2_000 },
 		);
 		await fc.assert(
-			fc.property(fc.json({ maxDepth: 30 }), (line) => void parseMessage(line)),
+			fc.property(fc.json({ maxDepth: 30 }), (line) => {
+				parseMessage(line);
+			}),
 			{ numRuns: 500 },
 		);
 	});
@@ -69,8 +73,9 @@ describe("a line", () => {
 				const line = JSON.stringify({ ...PRIME, [field]: value });
 				const received = parseMessage(line);
 				// JSON does not distinguish -0 from 0.
-				if (received.kind === "message") expect(received.message).toEqual(JSON.parse(line));
-				else if (field !== "msg_type") {
+				if (received.kind === "message") {
+					expect(received.message).toEqual(JSON.parse(line));
+				} else if (field !== "msg_type") {
 					expect(received).toMatchObject({ kind: "fault", fault: { code: "bad-field", field } });
 				}
 			}),

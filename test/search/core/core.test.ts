@@ -34,6 +34,7 @@ describe.for(["alone", "shared"] as const)("a search that is %s", (search) => {
 		expect(finishAll(node)).toEqual([3]);
 		expect(primesAt(node)).toEqual([3]);
 		expect(node.core.status()).toMatchObject({ pauseEndsAt: startedAt + 10 * SECOND, searchedAbove: null });
+
 		node.expectFrom(startedAt + 10 * SECOND, () => node.running.has(5));
 		expect(node.core.isResolved(3)).toBe(true);
 		expect(node.core.isResolved(5)).toBe(false);
@@ -62,11 +63,13 @@ describe.for(["alone", "shared"] as const)("a search that is %s", (search) => {
 		expect(node.tests).toEqual([]);
 		expect(node.core.timerAt()).toEqual(Infinity);
 		expect(node.core.status()).toMatchObject({ awake: false, pauseEndsAt: null });
+
 		node.clear();
 		node.jump(MINUTE);
 		node.learn(OPEN[0]!);
 		node.jump(MINUTE);
 		expect(node.of("send")).toEqual([]);
+
 		node.feed({ type: "wake-up" });
 		node.pass(SECOND);
 		expect(node.tests).toEqual([13]);
@@ -94,11 +97,13 @@ describe("a shared search", () => {
 		expect(node.blocks).toEqual([]);
 		expect(node.finish()).toBe(4_093);
 		expect(node.blocks).toEqual([4_096]);
+
 		node.restart();
 		node.pass(0);
 		expect(node.tests).toEqual([4_111]);
 		expect(node.shared.frontier).toBe(4_111);
 		expect(node.core.status().searchedAbove).toBe(4_110);
+
 		node.restart({ from: 4_079 });
 		node.pass(0);
 		expect(node.tests).toEqual(openFrom(4_079, 1));
@@ -129,11 +134,13 @@ describe("a shared search", () => {
 		expect(primesAt(node)).toEqual([PRIME]);
 		expect(node.tests).toEqual([]);
 		expect(node.events("prime-found")).toMatchObject([{ exponent: PRIME, ttl: 2 }]);
+
 		node.author("ann").publish(ll(110_503));
 		expect(node.published.slice(0, 2)).toEqual([
 			[PRIME, "L", PRIME_RESIDUE, 1],
 			[PRIME, "C", node.key],
 		]);
+
 		node.finish(110_503);
 		expect(node.tests).toEqual([]);
 		expect(node.events("prime-confirmed")).toEqual([{ exponent: 110_503, finder: null, gap_below: 216_091 }]);
@@ -152,6 +159,7 @@ describe("a shared search", () => {
 		const node = new ScriptedNode({ ...NO_WORK, generateEveryMs: 10_000 });
 		node.partner();
 		node.pass(SECOND);
+
 		node.author("eve").publish(ll(PRIME));
 		node.trusted("ann").publish(ll(PRIME));
 		node.finish(PRIME);
@@ -164,6 +172,7 @@ describe("a shared search", () => {
 		const node = searching({ workers: 1, generateEveryMs: 10_000 });
 		node.author("eve").publish(ll(PRIME));
 		node.finish();
+
 		node.author("eve").publish(LIE);
 		node.finish(PRIME);
 		node.finish();
@@ -203,6 +212,7 @@ describe("a shared search", () => {
 		node.search();
 		expect(node.of("check")).toEqual([{ type: "check", exponent: PRIME }]);
 		expect(node.tests).toEqual([]);
+
 		node.learn(PRIME);
 		node.learn(PRIME);
 		expect(node.of("test")).toEqual([]);
@@ -220,8 +230,10 @@ describe("a shared search", () => {
 		node.carrier.send("PRIME", PRIME);
 		node.search();
 		expect(node.tests).toEqual([PRIME + 12]);
+
 		node.feed({ type: "verdict", exponent: PRIME, verdict: "known", outcome: null });
 		expect(node.tests).toEqual([PRIME + 12, PRIME]);
+
 		node.feed({ type: "sleep" });
 		node.feed({ type: "wake-up" });
 		node.pass(SECOND);
@@ -262,6 +274,7 @@ describe("a shared search", () => {
 		bob.lease([500_000]);
 		dan.lease([400_000]);
 		node.author("idle").lease([]);
+
 		expect(node.shared).toMatchObject({
 			frontier: OPEN[0],
 			highest: OPEN[22],
@@ -282,6 +295,7 @@ describe("a shared search", () => {
 it("a node that searches alone has no shared state, and signs nothing", () => {
 	const node = searching({ search: "alone", from: 13 });
 	node.finish();
+
 	const { core } = node;
 	expect(core.sharedStatus(0)).toBeNull();
 	expect(core.countStates([2, 100])).toEqual([]);
@@ -300,6 +314,7 @@ it("the status lists the links whose peers are known, with their fastest answer"
 	const ann = node.connect({ name: "Ann" });
 	ann.answersPings = false;
 	node.open();
+
 	const link = {
 		peer: ann.id,
 		direction: "accepted",
@@ -309,12 +324,14 @@ it("the status lists the links whose peers are known, with their fastest answer"
 		openedAt,
 	};
 	expect(node.core.status().links).toEqual([{ ...link, provedKey: null, roundTripMs: null }]);
+
 	for (const afterMs of [30, 20, 20, 40]) {
 		node.clear();
 		node.msUntil(() => ann.got("PING").length > 0);
 		node.now += afterMs;
 		ann.send("PONG");
 	}
+
 	ann.proveKey(keyOf("ann"));
 	expect(node.core.status().links).toEqual([{ ...link, provedKey: keyOf("ann"), roundTripMs: 20 }]);
 });
@@ -330,6 +347,7 @@ it("a busy node publishes a step of imported factors at once, even if it fills t
 	const node = new ScriptedNode();
 	node.pass(5 * SECOND);
 	expect(node.tests).toHaveLength(1);
+
 	const factors = openFrom(1_000_000, 2_500).map((exponent) => ({
 		exponent,
 		factor: String(2n * 10n ** 11n * BigInt(exponent) + 1n),
@@ -349,6 +367,7 @@ it("imported factors leave room for residues in the part of a journal that peers
 	};
 	expect(hasRoomAt(22 * 2 ** 20 - 1)).toBe(true);
 	expect(hasRoomAt(1)).toBe(false);
+
 	node.load();
 	node.trusted("ann");
 	expect(node.core.hasRoomForListedFactors).toBe(true);
@@ -358,9 +377,11 @@ it("a proof that was withheld on a second link is sent once that link replaces t
 	const node = new ScriptedNode(NO_WORK);
 	const first = node.connect({ id: 7000 });
 	first.proveKey();
+
 	const second = node.connect({ id: 7000 });
 	second.send("KEY", { key: keyOf("peer 7000"), challenge: keyOf("second challenge") });
 	expect(second.got("PROOF")).toEqual([]);
+
 	first.close();
 	second.send("PING");
 	expect(second.got("PROOF")).toHaveLength(1);
@@ -370,6 +391,7 @@ it("a node knows whose last saves must not answer a second test: those of its ow
 	const node = new ScriptedNode(NO_WORK);
 	const [own, others] = OPEN as [number, number];
 	for (const exponent of [own, 216_091]) node.learn(exponent);
+
 	node.trusted("ann").publish(ll(others));
 	node.restart();
 	expect(node.core.isCompositeHere(own)).toBe(true);
@@ -381,6 +403,7 @@ it("a composite whose proof the node has only checked is not one of those", () =
 	const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
 	const exponent = OPEN[0]!;
 	node.carrier.serveProofs([exponent]);
+
 	node.author("ann").publish(prp(exponent), proof(exponent));
 	node.msUntil(() => node.of("check-proof").length > 0);
 	node.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
@@ -391,6 +414,7 @@ it("a composite whose proof the node has only checked is not one of those", () =
 it("a node that is put to sleep while it reads batches for a peer does not send them", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	node.author("ann").publish([3, "X"]);
+
 	node.delayed.add("read-batches");
 	node.carrier.send("WANT", [[keyOf("ann"), 1, 1]]);
 	node.feed({ type: "sleep" });

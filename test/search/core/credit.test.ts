@@ -21,6 +21,7 @@ for (const isClaimed of [false, true]) {
 		node.pass(2 * MINUTE);
 		node.progress.set(UNLISTED, 0.9);
 		thief.lease([UNLISTED]);
+
 		if (isClaimed) peer.sendSigned(UNLISTED, thief.key);
 		node.pass(2 * MINUTE);
 		node.finish(UNLISTED, { res64: PRIME_RESIDUE });
@@ -64,6 +65,7 @@ it("a node that is reset while it tests a peer's claim does not announce the pri
 	const node = new ScriptedNode(NO_WORK);
 	node.partner().sendSigned(p, keyOf("finder"), { ttl: 2 });
 	expect(node.of("check")).toMatchObject([{ exponent: p }]);
+
 	node.feed({ type: "reset" });
 	const other = node.partner();
 	node.learn(p, PRIME_RESIDUE);
@@ -108,6 +110,7 @@ it("a node that is reset twice while it tests a claim starts no other, and does 
 	node.feed({ type: "reset" });
 	node.connect().send("PRIME", 44_497);
 	expect(node.of("check")).toMatchObject([{ exponent: p }]);
+
 	node.feed({ type: "reset" });
 	node.learn(p, PRIME_RESIDUE);
 	expect(node.events("prime-found")).toEqual([]);
@@ -122,6 +125,7 @@ it("signed PRIMEs are still verified after Sleep and a reset during a flood", ()
 	node.release();
 	node.feed({ type: "reset" });
 	node.pass(60 * SECOND);
+
 	const finder = node.partner();
 	finder.proveKey();
 	finder.sendSigned(756_839, keyOf(`peer ${finder.id}`), { ttl: 2 });
@@ -150,6 +154,7 @@ it.for([
 		const peer = node.partner();
 		if (how === "signed") peer.sendSigned(larger, keyOf("finder"), { ttl: 2 });
 		else peer.send("PRIME", larger, { ttl: 2 });
+
 		if (node.of("check").length > 0) node.learn(larger);
 		node.pass(SECOND);
 		node.finish(44_497);
@@ -162,6 +167,7 @@ it.for([
 it("a node announces its find below a prime that it knows only from a journal", () => {
 	const node = new ScriptedNode({ from: 44_497, to: 44_497, workers: 2 });
 	const peer = node.partner();
+
 	node.pass(SECOND);
 	node.trusted("ann").publish(ll(86_243));
 	node.finish(86_243);
@@ -174,6 +180,7 @@ it("a factor that is too long for a record does not keep a node's other results 
 	const node = new ScriptedNode({});
 	node.pass(0);
 	node.finish(undefined, { kind: "factor", factor: "1".repeat(101) });
+
 	const exponent = node.finish();
 	node.pass(10 * SECOND);
 	expect(node.published).toMatchObject([[exponent, "L", expect.any(String), 1]]);
@@ -207,6 +214,7 @@ describe.for([false, true])("a prime is announced (a larger one is known: %s)", 
 		node.msUntil(() => node.tests.includes(PRIME), 5 * MINUTE);
 		node.finish(PRIME);
 		node.restart();
+
 		const peer = node.partner();
 		node.msUntil(() => node.tests.includes(PRIME), 5 * MINUTE);
 		node.finish(PRIME);
@@ -269,6 +277,7 @@ it("a prime that contradicts another key is stored before its result, and that t
 	node.pass(2 * SECOND);
 	node.clear();
 	node.finish(216_091);
+
 	const [prime, batch] = [node.of("record")[0]!, node.stores("batches")[0]!];
 	expect(node.outputs.indexOf(prime)).toBeLessThan(node.outputs.indexOf(batch));
 	expect(node.published.slice(-2).map(([, kind]) => kind)).toEqual(["L", "C"]);
@@ -289,6 +298,7 @@ it("a node that decides the dispute about a trusted key's prime does not announc
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	ann.publish(ll(p), [p, "C", ann.key]);
 	bob.publish(ll(p, WRONG));
+
 	node.search();
 	node.pass(100 * SECOND);
 	node.finish(p);
@@ -315,6 +325,7 @@ it.for([false, true])("a thief with a lower id does not get an earlier prime (it
 		node.learn(p);
 		finder.publish(ll(p), [p, "C", finder.key]);
 	}
+
 	node.pass(MINUTE);
 	if (namesItself) thief.publish(ll(9_689), [9_689, "C", thief.key]);
 	node.carrier.sendSigned(9_689, thief.key, { msg_originator: 77 });
@@ -331,10 +342,12 @@ it.for([false, true])("an earlier prime goes to the first lease holder only if i
 		node.learn(p);
 		finder.publish(ll(p), [p, "C", finder.key]);
 	}
+
 	witness.publish([9_689, "C", holder.key, finder.key]);
 	holder.publish(ll(9_689));
 	if (claims) holder.publish([9_689, "C", holder.key]);
 	node.pass(MINUTE);
+
 	const credited = node.core.finderOf({ exponent: 9_689, testers: [finder.key, holder.key] });
 	expect(credited?.key).toBe(claims ? holder.key : finder.key);
 });
@@ -349,6 +362,7 @@ it.for([false, true])(
 		witness.publish([9_689, "C", holder.key, claimant.key]);
 		holder.publish(ll(9_689));
 		node.pass(MINUTE);
+
 		const credited = node.core.finderOf({ exponent: 9_689, testers: [claimant.key, holder.key] });
 		expect(credited?.key).toBe(isTrusted ? claimant.key : holder.key);
 	},

@@ -40,6 +40,7 @@ class Fixture {
 			firstMessageId: 100,
 			searches: true,
 		};
+
 		const searchOptions = { key: "A".repeat(43), from: 2, to: null, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
 		const pure = {
 			random: () => 0.5,
@@ -52,6 +53,7 @@ class Fixture {
 			shareDone: () => 0,
 			isFactor: () => false,
 		};
+
 		const timer = new Timer(clock);
 		const noop = (): void => {};
 		const node = startNode(
@@ -84,12 +86,15 @@ class Fixture {
 					"read-batches": noop,
 				},
 				observer: {
-					performed: (output, at) => void (output.type === "send" && this.sentAt.push(at)),
+					performed: (output, at) => {
+						if (output.type === "send") this.sentAt.push(at);
+					},
 					write: (_, facts) => this.logged.push("lost" in facts ? `recovered, lost ${facts.lost}` : facts.reason),
 				},
 			},
 		);
 		this.driver = node.driver;
+
 		this.driver.feed({
 			type: "opened",
 			opened: { link: 1, direction: "accepted", address: "127.0.0.1:40001", host: "127.0.0.1", loopback: true },
@@ -115,12 +120,16 @@ function found(exponent: number): Input {
 test("a prime is announced after it was stored, and a PING is answered in the meantime", () => {
 	const fixture = new Fixture();
 	expect(fixture.primesSent).toEqual([2]);
+
 	let finish: Done = () => {};
-	fixture.onWrite = (done) => void (finish = done);
+	fixture.onWrite = (done) => {
+		finish = done;
+	};
 	fixture.driver.feed(found(3));
 	fixture.receive("PING", 2);
 	expect(fixture.primesSent).toEqual([2]);
 	expect(fixture.sent.at(-1)?.msg_type).toBe("PONG");
+
 	finish(null);
 	expect(fixture.stored).toEqual([3]);
 	expect(fixture.primesSent).toEqual([2, 3]);
@@ -138,12 +147,14 @@ test("a prime that cannot be stored is announced only after a later attempt has 
 	const fixture = new Fixture();
 	fixture.onWrite = (done) => done(new Error("ENOSPC"));
 	fixture.driver.feed(found(3));
+
 	fixture.clock.runUntil(8_000);
 	fixture.receive("PING", 2);
 	fixture.clock.runUntil(12_500);
 	fixture.driver.feed(found(5));
 	expect(fixture.primesSent).toEqual([2]);
 	expect(fixture.logged).toEqual(["ENOSPC"]);
+
 	fixture.onWrite = (done) => done(null);
 	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
 	expect(fixture.primesSent).toEqual([2, 3, 5]);
@@ -158,6 +169,7 @@ test("no write overtakes one that has failed, and a node that stops tries all of
 	fixture.onWrite = (done) => done(null);
 	fixture.driver.feed(found(5));
 	expect(fixture.stored).toEqual([]);
+
 	fixture.driver.stop();
 	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
 	expect(fixture.stored).toEqual([3, 5]);
@@ -167,6 +179,7 @@ test("a limited number of messages waits for the storage", () => {
 	const fixture = new Fixture();
 	fixture.onWrite = (done) => done(new Error("ENOSPC"));
 	fixture.driver.feed(found(3));
+
 	for (let link = 2; link < MAX_QUEUE_LENGTH; link++) {
 		const opened = {
 			link,
@@ -183,9 +196,11 @@ test("a limited number of messages waits for the storage", () => {
 			received: { kind: "message", message: { msg_type: "PING", ...id, data: null } },
 		});
 	}
+
 	expect(fixture.primesSent).toEqual([2]);
 	fixture.onWrite = (done) => done(null);
 	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
+
 	// The first hello was sent before the storage failed.
 	expect(fixture.primesSent.length).toBe(1 + MAX_QUEUE_LENGTH);
 	expect(fixture.logged.at(-1)).toMatch(/lost [1-9]/);

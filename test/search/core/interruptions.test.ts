@@ -11,6 +11,7 @@ test("a prime that was looked up and then tested is still tested after a restart
 	node.pass(3 * SECOND);
 	node.finish(756_839, { res64: PRIME_RESIDUE });
 	node.pass(15 * SECOND);
+
 	const before = node.tests;
 	node.restart();
 	node.pass(15 * SECOND);
@@ -21,6 +22,7 @@ test("a signed PRIME counts although its link closes during the verification", (
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
 	const finder = node.partner();
 	finder.proveKey();
+
 	node.delayed.add("verify");
 	finder.sendSigned(756_839, keyOf(`peer ${finder.id}`), { ttl: 2 });
 	finder.close();
@@ -35,10 +37,12 @@ for (const how of ["leaves", "sleep"]) {
 		times(20, () => old.sign());
 		node.database.lose();
 		node.restart({ isCrash: true, loadsLate: false });
+
 		const peer = Object.assign(node.partner(), { servesBatches: false });
 		peer.have({ heads: [old.head] });
 		node.pass(SECOND);
 		node.finish();
+
 		if (how === "sleep") node.feed({ type: "sleep" });
 		peer.close();
 		node.pass(20 * SECOND);

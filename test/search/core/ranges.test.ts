@@ -15,6 +15,7 @@ for (const cause of ["a peer's small prime", "Sleep"]) {
 		node.pass(SECOND);
 		finishTests(node);
 		expect(node.core.isDone).toBe(true);
+
 		if (cause === "Sleep") {
 			node.feed({ type: "sleep" });
 			node.feed({ type: "wake-up" });
@@ -22,6 +23,7 @@ for (const cause of ["a peer's small prime", "Sleep"]) {
 			peer.send("PRIME", 127);
 			node.feed({ type: "verdict", exponent: 127, verdict: "prime", outcome: null });
 		}
+
 		node.pass(3 * SECOND);
 		expect(finishTests(node)).toEqual([]);
 	});
@@ -30,12 +32,14 @@ for (const cause of ["a peer's small prime", "Sleep"]) {
 it.for([false, true])("a larger --to tests the rest of the small exponents (begun test: %s)", (isBegun) => {
 	const node = new ScriptedNode({ secondsPerTest: (exponent) => (exponent < 4_096 ? 0.001 : 30), searches: isBegun });
 	node.pass(5 * SECOND);
+
 	const finishSmall = (): void => {
 		for (let step = 0; step < 1_000; step++) {
 			node.pass(0);
 			if ((node.tests[0] ?? Infinity) < 4_096) node.finish();
 		}
 	};
+
 	node.restart({ from: 3_000, to: 3_100, searches: true });
 	finishSmall();
 	node.restart({ from: 3_000, to: 3_300 });
@@ -54,6 +58,7 @@ it("a begun test in the range continues from its start if its save is gone", () 
 	const node = new ScriptedNode({ secondsPerTest: 100_000 });
 	node.pass(0);
 	const { tests } = node;
+
 	node.random = () => 0.1;
 	node.restart({ afterMs: DAY, loadsLate: true });
 	node.feed({ type: "files-found", saves: [], downloads: [] });
@@ -66,8 +71,13 @@ it.for(["Sleep", "a failure"])("a search alone does not repeat a finished test a
 	const node = new ScriptedNode({ search: "alone", workers: 2, testsAtOnce: 40, secondsPerTest: 100_000 });
 	node.pass(SECOND);
 	const finished = node.finish(node.tests[1]);
-	if (cause === "Sleep") for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
-	else node.fail();
+
+	if (cause === "Sleep") {
+		for (const type of ["sleep", "wake-up"] as const) node.feed({ type });
+	} else {
+		node.fail();
+	}
+
 	node.pass(3 * SECOND);
 	expect(node.tests.length).toBeGreaterThan(0);
 	expect(node.tests).not.toContain(finished);

@@ -184,7 +184,9 @@ export class Author {
 /** The first exponents from this one up that need a test. */
 export function openFrom(from: number, count: number): number[] {
 	const open: number[] = [];
-	for (let exponent = from; open.length < count; exponent++) if (!refutes(exponent)) open.push(exponent);
+	for (let exponent = from; open.length < count; exponent++) {
+		if (!refutes(exponent)) open.push(exponent);
+	}
 	return open;
 }
 

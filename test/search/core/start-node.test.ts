@@ -56,9 +56,11 @@ function run(restored?: RestoredCore, records?: PackedRecords) {
 		records,
 	);
 	driver.feed({ type: "timer" });
+
 	for (const exponent of tests) {
 		driver.feed({ type: "tested", exponent, outcome: { kind: "LL", res64: "A".repeat(16), shift: 1 } });
 	}
+
 	driver.feed({ type: "stop" });
 	return { tests, signed };
 }

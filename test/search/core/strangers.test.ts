@@ -17,12 +17,14 @@ test("a new peer can connect although one host has filled the peer list", () => 
 	const name = (from: number, count: number) =>
 		times(count, (i) => links[i % 2]!.send("PRIME", 2, { msg_originator: 100_000 + from + i }));
 	name(0, 894);
+
 	for (let i = 894; i < 1_022; i++) {
 		node.connect({ host, id: 100_000 + i }).close();
 		if (i % 32 !== 0) continue;
 		node.pass(6 * SECOND);
 		name(0, i + 1);
 	}
+
 	const results = times(2, () => {
 		node.pass(6 * SECOND);
 		name(0, 1_022);
@@ -36,6 +38,7 @@ test("a configured peer is dialled, whatever one PRIME says about its address", 
 	const node = new ScriptedNode({ search: "alone", workers: 0, peers: [a, b] });
 	node.connect({ direction: "dialled", address: a, host: "203.0.113.1", id: 5001 });
 	node.feed({ type: "dial-failed", address: b, reason: "refused" });
+
 	const stranger = node.connect();
 	stranger.send("PRIME", 2, { msg_originator: 5001, msg_originator_addr: b });
 	stranger.close();
@@ -57,10 +60,12 @@ for (const [count, perSecond] of [
 		const flood = () => {
 			for (const peer of flooders) peer.have({ heads: times(256, () => [String(n++).padStart(43, "k"), 8, "abcdef"]) });
 		};
+
 		flood();
 		node.pass(2 * SECOND);
 		author.sign([ll(OPEN[0]!)]);
 		node.clear();
+
 		let ms = 0;
 		for (; ms < 5_000 && node.events("page-taken").length === 0; ms += 200) {
 			if (ms % 30_000 === 0) honest.have({ heads: [author.head] });
@@ -76,6 +81,7 @@ test("only requested batches are accepted", () => {
 	const peer = Object.assign(node.partner(), { servesBatches: false });
 	const author = node.author("a");
 	author.sign();
+
 	peer.have({ heads: [author.head] });
 	node.pass(SECOND);
 	times(63, () => author.sign());
@@ -103,6 +109,7 @@ test("odd fields in records crash nothing", () => {
 			);
 			author.deliver();
 		}
+
 		node.carrier.send("PRIME", 2 ** 53 - 111);
 		node.pass(MINUTE);
 		node.restart();
@@ -117,12 +124,14 @@ for (const how of ["PRIME", "journal"]) {
 		const node = new ScriptedNode({ from: p, to: p, secondsPerTest: 100_000 });
 		const thief = node.partner();
 		thief.proveKey();
+
 		node.pass(2 * MINUTE);
 		if (how === "PRIME") thief.send("PRIME", p, { msg_originator: 1 });
 		if (how === "journal") node.author("junk").publish(LIE, ll(p, PRIME_RESIDUE));
 		node.pass(MINUTE);
 		node.finish(p, { res64: PRIME_RESIDUE });
 		expect(largest(node)).toEqual([p, 5000]);
+
 		node.pass(MINUTE);
 		thief.sendSigned(p, keyOf("thief"), { msg_originator: 1 });
 		node.pass(MINUTE);
@@ -138,6 +147,7 @@ test("the credit survives a restart during which a thief announces", () => {
 	node.finish(p, { res64: PRIME_RESIDUE });
 	node.pass(MINUTE);
 	node.restart({ loadsLate: true });
+
 	const thief = node.partner();
 	thief.sendSigned(p, keyOf("thief"), { msg_originator: 1 });
 	node.load();
@@ -159,6 +169,7 @@ test("a peer cannot make a node dial more than 20 new addresses within any minut
 	const name = (port: number) =>
 		peer.send("PRIME", 2, { msg_originator: port, msg_originator_addr: `198.51.100.1:${port}` });
 	name(1);
+
 	node.pass(MINUTE - 2 * SECOND);
 	node.clear();
 	times(40, (index) => name(2 + index));

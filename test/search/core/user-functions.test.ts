@@ -10,10 +10,12 @@ it("a respond function that renumbers a PRIME does not make the node send a wron
 		message.msg_type === "PRIME"
 			? [{ do: "send", to: peers, message: { ...message, msg_forwarder: id, msg_id, ttl: 0 } }]
 			: [];
+
 	const node = new ScriptedNode({ ...NO_WORK, respond });
 	const [source, other] = [node.partner(), node.partner()];
 	other.proveKey();
 	source.sendSigned(13, keyOf("finder"), { ttl: 1 });
+
 	const forwarded = other.got("PRIME").filter(({ data }) => data === 13);
 	expect(forwarded.map(({ msg_originator_sig }) => msg_originator_sig)).toEqual([undefined]);
 });
@@ -23,9 +25,11 @@ it("a respond function cannot forward a forged signature on a duplicate", () => 
 		message.msg_type === "PRIME" && message.ttl > 0
 			? [{ do: "remember" }, { do: "send", to: peers, message: { ...message, msg_forwarder: id, ttl: 0 } }]
 			: [];
+
 	const node = new ScriptedNode({ ...NO_WORK, respond });
 	const [source, other] = [node.partner(), node.partner()];
 	other.proveKey();
+
 	const forged = signature(keyOf("other"), "something else");
 	const prime = source.sendSigned(2, keyOf("finder"), { ttl: 1 });
 	source.sendLine(JSON.stringify({ ...prime, msg_originator_sig: forged }));
@@ -47,6 +51,7 @@ it("a node with a user's evict routine switches from a dead link to the peer's s
 		peers.filter((peer) => now - last_heard[peer]! > 10).map((peer) => ({ do: "evict", peer })),
 	);
 	node.connect({ id: 6000, direction: "dialled", answersPings: false });
+
 	const second = node.connect({ id: 6000 });
 	times(12, () => (node.pass(5 * SECOND), second.send("PING")));
 	node.feed({ type: "rumour" });
@@ -57,6 +62,7 @@ it("a peer that a user's routine evicts while it has two links loses both", () =
 	const toEvict = [4000];
 	const node = nodeWithOwnEviction(() => toEvict.splice(0).map((peer) => ({ do: "evict", peer })));
 	node.connect({ id: 4000 });
+
 	const second = node.connect({ id: 4000, direction: "dialled" });
 	times(12, () => (node.pass(5 * SECOND), second.send("PING")));
 	expect(second.isOpen).toBe(false);

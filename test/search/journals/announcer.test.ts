@@ -16,10 +16,12 @@ describe("the first HAVE on a link", () => {
 	it("has the head of the node's journal, the known forks, and the sum over the trusted journals", () => {
 		const node = new ScriptedNode({ searches: false });
 		expect(greeting(node)).toEqual({ heads: [], forks: [], sum: 0, leases: 0, largest: 400_000_000, version: 2 });
+
 		const ann = node.trusted("ann");
 		ann.publish([3, "X"]);
 		node.author("bob").publish([3, "X"]);
 		node.trusted("eve").fork();
+
 		const own = node.database.journals.find(({ key }) => key === node.key)!;
 		const expected = {
 			heads: [[node.key, 3, own.hash.slice(0, 6)]],
@@ -27,6 +29,7 @@ describe("the first HAVE on a link", () => {
 			sum: fnv1a(own.hash) + fnv1a(hashOf(batchText(ann.batches[1]!))),
 		};
 		expect(greeting(node)).toMatchObject(expected);
+
 		node.restart();
 		expect(greeting(node)).toMatchObject(expected);
 	});
@@ -36,6 +39,7 @@ describe("the first HAVE on a link", () => {
 		node.trusted("ann");
 		node.author("bob").publish([3, "X"]);
 		node.author("dan").lease([]);
+
 		const [peer, { sum }] = [node.connect(), greeting(node)];
 		node.clear();
 		times(2, () => peer.have({ sum }));
@@ -48,6 +52,7 @@ describe("a sum", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.partner();
 		node.author("ann").publish([3, "X"]);
+
 		const { sum } = greeting(node);
 		node.clear();
 		times(2, () => peer.have({ sum }));
@@ -60,6 +65,7 @@ describe("a sum", () => {
 		for (const author of authors.slice(0, 3)) author.publish([3, "X"]);
 		authors[3]!.lease([]);
 		authors[3]!.sign();
+
 		const peer = node.partner({ heads: [authors[1]!.head] });
 		node.clear();
 		peer.have({ heads: [authors[0]!.head, authors[3]!.head], sum: 1 });
@@ -77,6 +83,7 @@ describe("a sum", () => {
 		};
 		expect(answer()).toEqual([256, 256, 88]);
 		expect(answer()).toEqual([256]);
+
 		node.deliverOnRequest();
 		node.announce(node.connect(2), ["new"]);
 		node.advance(100);
@@ -103,8 +110,10 @@ describe("a sum", () => {
 			node.pass(250);
 			return havesAt(node.carrier).filter(({ sum }) => sum !== undefined).length;
 		};
+
 		node.pass(MINUTE - 2 * SECOND);
 		expect(sumsAfterBatch()).toBe(1);
+
 		node.pass(2 * SECOND);
 		expect(sumsAfterBatch()).toBe(0);
 	});
@@ -115,6 +124,7 @@ describe("a new batch", () => {
 		const node = new ScriptedNode({ searches: false });
 		const partners = times(6, () => node.partner());
 		node.pass(SECOND);
+
 		const waitMs = (exponent: number): number => {
 			node.learn(exponent);
 			node.clear();
@@ -129,6 +139,7 @@ describe("a new batch", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [, older] = [node.partner(), node.partner()];
 		older.answersPings = false;
+
 		const newer = node.connect({ id: older.id, direction: "dialled" });
 		newer.have();
 		node.author("ann").publish([3, "X"]);

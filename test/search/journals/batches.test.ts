@@ -15,6 +15,7 @@ it("results wait 1 s for the first batch and 5 s for later ones, which are store
 	node.pass(0);
 	node.finish();
 	expect(node.msUntil(() => node.published.length === 1)).toBe(SECOND);
+
 	node.finish();
 	node.pass(2 * SECOND);
 	node.finish();
@@ -51,6 +52,7 @@ it("imported factors are published at once, if their exponents are open", () => 
 	const node = new ScriptedNode({ to: FACTORABLE[1]!, workers: 8, searches: false });
 	node.author("ann").publish(factor(FACTORABLE[0]!));
 	node.search();
+
 	const factors = FACTORABLE.slice(0, 2).map((exponent) => ({ exponent, factor: factorOf(exponent)! }));
 	node.feed({ type: "factors-listed", factors });
 	expect(node.published).toEqual([[FACTORABLE[1], "K", FACTORABLE[1], expect.stringMatching(/^0 \d+$/)]]);
@@ -63,6 +65,7 @@ it("500 records are signed at once", () => {
 	const add = (): void => node.run(() => node.journals.writer.add(0, [3, "X"]));
 	times(499, add);
 	expect(batchesOf(node)).toEqual([]);
+
 	add();
 	expect(batchesOf(node).map(({ records }) => records.length)).toEqual([500]);
 });
@@ -74,10 +77,12 @@ it.for<[string, JournalRecord[], number[]]>([
 	const node = new JournalsUnderTest({ unwritten });
 	node.advance(5_099, 100);
 	expect(batchesOf(node)).toHaveLength(1);
+
 	node.advance(1);
 	expect(batchesOf(node).map(({ records }) => records.length)).toEqual(counts);
 	expect(byteLength(batchText(batchesOf(node)[0]!))).toBeLessThanOrEqual(32_256);
 	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([counts[1], 0]);
+
 	node.run(() => node.journals.writer.add(node.now, [5, "X"]));
 	node.advance(5_000, 5_000);
 	expect(node.outputsOfType("store").at(-1).change).not.toHaveProperty("unwritten");
@@ -90,6 +95,7 @@ it("while the journal is being recovered, each new result is saved durably, once
 	node.learn(FACTORABLE[0]!);
 	node.pass(3 * SECOND);
 	expect(node.stores("unwritten")).toMatchObject([{ change: { unwritten: [expect.anything()] }, isDurable: true }]);
+
 	node.restart();
 	node.pass(3 * SECOND);
 	expect(node.stores("unwritten")).toEqual([]);

@@ -12,6 +12,7 @@ function recoveringNode() {
 	node.restart({ isCrash: true, loadsLate: false });
 	node.pass(SECOND);
 	node.finish();
+
 	const connect = (): Peer => {
 		const peer = node.partner();
 		// As a real partner does when the checksums differ.
@@ -20,6 +21,7 @@ function recoveringNode() {
 		};
 		return peer;
 	};
+
 	const firstWritten = () => (node.events("page-written")[0] as { seq: number } | undefined)?.seq ?? 21;
 	return { node, old, connect, firstWritten };
 }
@@ -36,6 +38,7 @@ it("a node that recovers its journal does not fork it while its disk is full", (
 it("a node that recovers its journal does not fork it because one answer is late", () => {
 	const { node, old, connect, firstWritten } = recoveringNode();
 	node.pass(15 * SECOND);
+
 	const peer = Object.assign(connect(), { servesBatches: false });
 	peer.have({ heads: [old.head] });
 	node.pass(11 * SECOND);
@@ -58,6 +61,7 @@ it("a node that recovers its journal signs nothing if its only peer leaves in mi
 	const { node, old, connect } = recoveringNode();
 	const peer = Object.assign(connect(), { servesBatches: false });
 	peer.have({ heads: [old.head] });
+
 	node.pass(2 * SECOND);
 	peer.send("RESULT", old.batches.slice(0, 8));
 	peer.close();
@@ -73,16 +77,20 @@ for (const how of ["is started again later", "has finished its range"]) {
 		node.database.lose();
 		node.restart({ isCrash: true, loadsLate: false });
 		node.pass(SECOND);
+
 		// No peer answers, and the node searches meanwhile.
 		for (let count = 0; count < 700 && node.tests.length > 0; count++) {
 			node.finish();
 			node.pass(20);
 		}
+
 		expect(node.core.unpublishedRecords).toBeGreaterThan(500);
 		expect(node.events("prime-found")).not.toEqual([]);
 		expect(node.msUntil(() => node.core.needsNewKey)).toBeLessThan(Infinity);
+
 		node.restart({ afterMs: to === null ? 120 * SECOND : 0 });
 		node.pass(10 * SECOND);
+
 		const stored = node.stores("batches").flatMap(({ change }) => change.batches!.map(({ batch }) => batch.seq));
 		expect(stored.length).toBeGreaterThan(1);
 		expect(stored).toEqual(stored.map((_, index) => index + 1));
@@ -94,11 +102,13 @@ it("a large trusted journal is caught up at about a record a second", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const author = node.trusted("large");
 	node.pass(5 * SECOND);
+
 	const { state } = node.database;
 	const journals = state.journals.map((each) => (each.key === author.key ? { ...each, bytes: 64 * 2 ** 20 } : each));
 	vi.spyOn(node.database, "state", "get").mockReturnValue({ ...state, journals });
 	times(300, (index) => author.sign([ll(OPEN[index]!)]));
 	node.restart();
+
 	const peer = node.partner();
 	peer.listen = ({ msg_type, data }) => {
 		if (msg_type === "HAVE" && data.sum !== undefined) peer.have({ heads: [author.head] });

@@ -26,10 +26,12 @@ describe("the table of journals", () => {
 		add(table, "confirmed", 52 * MIB, "untrusted", 1);
 		add(table, "recent", 4 * MIB, "untrusted", 3);
 		add(table, "old", 4 * MIB, "untrusted", 2);
+
 		table.setTrust(add(table, "rejected", 4 * MIB, "trusted", 4), "rejected");
 		expect(evicted(table, 1, 0)).toEqual([]);
 		expect(evicted(table, 0, 4 * MIB)).toEqual(["rejected", "old"]);
 		expect(evicted(table, 0, 99 * MIB)).toEqual(["rejected", "old", "recent", "confirmed"]);
+
 		table.delete(0, table.find("old")!);
 		expect(evicted(table, 0, 4 * MIB)).toEqual([]);
 		expect(evicted(table, 0, 4 * MIB + 1)).toEqual(["rejected", "recent"]);
@@ -42,6 +44,7 @@ describe("the table of journals", () => {
 		expect(table.admit(0, "new")).toBeUndefined();
 		expect(evicted(table, 0, 0)).toEqual([]);
 		expect(evicted(table, 1, 0)).toHaveLength(626);
+
 		table.delete(0, table.find("17")!);
 		expect(table.admit(0, "new")?.number).toBe(17);
 		expect(journals.admit(0, "leaser")?.key).toBe("leaser");
@@ -51,6 +54,7 @@ describe("the table of journals", () => {
 	it("wants a deleted journal again once it has grown, unless its key was rejected", () => {
 		const table = new JournalTable("own");
 		for (const trust of ["untrusted", "rejected"] as const) table.delete(0, add(table, trust, 1, trust));
+
 		const wants = (key: string) => [
 			table.wantsBatch(0, key, 1),
 			table.wantsBatch(SECOND, key, 2),
@@ -58,6 +62,7 @@ describe("the table of journals", () => {
 		];
 		expect(wants("untrusted")).toEqual([false, true, true]);
 		expect(wants("rejected")).toEqual([false, false, false]);
+
 		table.addBytes(0, table.admit(0, "untrusted")!, 1);
 		expect(wants("untrusted")).toEqual([true, true, true]);
 	});
@@ -69,12 +74,15 @@ describe("the table of journals", () => {
 		const table = new JournalTable("own");
 		table.setTrust(add(table, "rejected", 99 * MIB, "trusted"), "rejected");
 		add(table, "others", others, "trusted");
+
 		const ann = add(table, "ann", bytes - 513, "trusted");
 		table.addBytes(1_000, ann, 1);
 		expect(table.hasRoom(1_000, "ann")).toBe(true);
+
 		table.addBytes(1_000, ann, 512);
 		expect(table.hasRoom(2_999, "ann")).toBe(false);
 		expect(table.hasRoom(3_000, "ann")).toBe(true);
+
 		table.addBytes(1_000, table.own, 64 * MIB);
 		expect(table.hasRoom(1_000, "own")).toBe(true);
 	});
@@ -99,11 +107,13 @@ describe("a deleted journal", () => {
 		const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
 		const eve = node.author("eve");
 		node.trusted("ann").publish(ll(B));
+
 		const late = node.partner();
 		eve.publish(factor(A), ll(B, WRONG), [C, "A", 0]);
 		eve.lease([C]);
 		needRoom(node);
 		node.clear();
+
 		node.pass(2 * SECOND);
 		expect(node.shared).toMatchObject({ journals: 2, records: 7, leases: [], reservations: [] });
 		expect(node.core.isResolved(A)).toBe(false);
@@ -129,6 +139,7 @@ describe("a deleted journal", () => {
 		node.author("bob").publish(factor(A));
 		expect(node.author("bob").trust).toBe("untrusted");
 		expect(node.core.isResolved(A)).toBe(true);
+
 		node.author("eve").sign();
 		const peer = node.partner({ heads: [node.author("eve").head], forks: [node.author("eve").key] });
 		node.pass(SECOND);
@@ -143,6 +154,7 @@ describe("a deleted journal", () => {
 		node.author("eve").publish(LIE);
 		node.author("bob").publish(...OPEN.slice(9, 20).map((exponent) => ll(exponent)));
 		needRoom(node);
+
 		const keys = ["eve", "bob", "confirmed"].map((name) => node.author(name).key);
 		expect(node.stores("dropKeys").map(({ change }) => change.dropKeys)).toEqual([keys]);
 	});
@@ -151,6 +163,7 @@ describe("a deleted journal", () => {
 		const node = new ScriptedNode({ searches: false });
 		const eve = node.author("eve");
 		eve.publish(ll(A));
+
 		node.carrier.servesBatches = false;
 		eve.publish(ll(B));
 		needRoom(node);

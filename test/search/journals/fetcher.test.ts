@@ -6,6 +6,7 @@ import { batchOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts
 it("a partner that announces batches and does not deliver them is afterwards asked only for batches that nobody else has", () => {
 	const node = new JournalsUnderTest();
 	const [silent, other] = [node.connect(1), node.connect(2)];
+
 	/** Advances the clock, and returns the partner and the key of each request. */
 	const requestsWithin = (ms: number): (readonly [number, string])[] =>
 		messagesIn(node.advance(ms), "WANT").flatMap(({ to, data }) => data.map(([key]) => [to[0]!.peer, key] as const));
@@ -13,11 +14,13 @@ it("a partner that announces batches and does not deliver them is afterwards ask
 	node.announce(other, ["A"]);
 	expect(requestsWithin(WANT_TIMEOUT_MS)).toEqual([[1, "A"]]);
 	expect(requestsWithin(1_000)).toEqual([[2, "A"]]);
+
 	node.announce(silent, ["B", "C"]);
 	expect(requestsWithin(1_000)).toEqual([
 		[1, "B"],
 		[1, "C"],
 	]);
+
 	node.announce(other, ["B"]);
 	expect(requestsWithin(1_000)).toEqual([[2, "B"]]);
 });
@@ -27,6 +30,7 @@ it("a batch from one partner gives another no more time", () => {
 	const [quick, silent] = [node.connect(1), node.connect(2)];
 	node.announce(quick, ["A"]);
 	node.announce(silent, ["B"]);
+
 	node.sleep(9_000);
 	node.deliver(quick, [batchOf("A", 1)]);
 	node.sleep(2_000);

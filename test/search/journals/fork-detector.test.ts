@@ -18,8 +18,10 @@ function twoVersions() {
 	const node = new ScriptedNode({ workers: 0 });
 	const eve = node.author("eve");
 	eve.publish(anyRecord(3));
+
 	const twin = new Author(node, eve.key);
 	twin.sign([anyRecord(5)]);
+
 	const peer = node.partner();
 	peer.servesBatches = false;
 	return { node, eve, twin, peer };
@@ -29,12 +31,16 @@ it("a head with another hash is requested once, and proves a fork, which the nod
 	const { node, eve, twin, peer } = twoVersions();
 	peer.have({ heads: [eve.head] });
 	expect(wantsAt(peer)).toEqual([]);
+
 	times(2, () => peer.have({ heads: [twin.head] }));
 	expect(wantsAt(peer)).toEqual([wantBatch(eve.key, 1)]);
+
 	peer.send("RESULT", twin.batches);
 	expect(eve.trust).toBe("forked");
+
 	node.restart();
 	eve.sign();
+
 	const late = node.partner({ heads: [eve.head], forks: [eve.key] });
 	late.send("WANT", [wantForkProof(keyOf("other")), wantForkProof(eve.key), wantBatch(eve.key, 1)]);
 	node.pass(SECOND);
@@ -51,6 +57,7 @@ it("a batch that does not continue the journal is refused without a penalty, and
 	expect(node.events("page-refused")).toEqual([{ peer: peer.id, key: eve.key, seq: 2 }]);
 	expect(wantsAt(peer)).toEqual([wantBatch(eve.key, 2), wantBatch(eve.key, 1)]);
 	expect(node.of("fault")).toEqual([]);
+
 	peer.send("RESULT", twin.batches.slice(0, 1));
 	expect(eve.status).toMatchObject({ trust: "forked", batches: 1 });
 });
@@ -60,6 +67,7 @@ it("two batches prove nothing unless they were requested, differ, and are both s
 	const [real, other] = [eve.batches[0]!, twin.batches[0]!];
 	node.partner().send("RESULT", [real, other]);
 	node.partner().send("RESULT", [other]);
+
 	for (const second of [real, { ...other, sig: real.sig }, { ...other, key: keyOf("ann") }, eve.sign()]) {
 		const peer = node.partner({ forks: [eve.key] });
 		peer.send("RESULT", [real, second]);
@@ -74,12 +82,14 @@ it("a fork that two partners prove at once is stored once, and ends the download
 	peer.have({ heads: [eve.head] });
 	node.pass(SECOND);
 	node.delayed.add("verify-batches");
+
 	const partners = times(3, () => node.partner({ forks: [eve.key] }));
 	const prove = (partner: Peer): object => partner.send("RESULT", [eve.batches[0], twin.batches[0]]);
 	partners.slice(1).forEach(prove);
 	node.release();
 	expect(node.stores("forks")).toHaveLength(1);
 	expect(node.events("key-forked")).toHaveLength(1);
+
 	node.clear();
 	prove(partners[0]!);
 	peer.send("RESULT", eve.batches.slice(1));
@@ -106,10 +116,12 @@ it("a new partner is told of the fork of a journal that it is offered, however m
 	const node = new ScriptedNode(NO_WORK);
 	const ann = node.trusted("ann");
 	ann.fork();
+
 	for (const name of times(256, (index) => `eve ${index}`)) {
 		node.carrier.close();
 		node.author(name).fork();
 	}
+
 	node.pass(5 * SECOND);
 	const haves = node.partner({ sum: 1 }).got("HAVE");
 	expect(haves.flatMap(({ data }) => data.heads.map(([key]) => key))).toContain(ann.key);
@@ -124,6 +136,7 @@ it("requested batches of a key are not mistaken for the proof of its fork, and n
 	const partner = node.connect(1);
 	node.announce(partner, ["eve"], 3, ["eve"]);
 	node.sleep(50);
+
 	node.deliver(partner, [batchOf("eve", 1), batchOf("eve", 2)]);
 	node.deliver(partner, FORK.batches);
 	node.deliver(partner, [batchOf("eve", 3)]);
@@ -143,6 +156,7 @@ it("a batch that is missing from the database proves no fork, and is not served"
 	const node = new JournalsUnderTest({ journals: [{ key: "eve", seq: 1, hash: "other", bytes: 1 }] });
 	const partner = node.connect(1);
 	node.announce(partner, ["eve"]);
+
 	node.deliver(partner, [batchOf("eve", 1)]);
 	node.run(() => node.journals.server.onWant(0, partner, [wantBatch("eve", 1)]));
 	expect(messagesIn(node.outputs, "WANT")).toMatchObject([{ data: [wantBatch("eve", 1)] }]);

@@ -8,6 +8,7 @@ import { JournalsUnderTest, batchOf, messagesIn } from "./journals-under-test.ts
 it("a new batch is stored and announced to the partners that have not announced it themselves", () => {
 	const node = new JournalsUnderTest();
 	node.deliverOnRequest();
+
 	const source = node.connect(1);
 	node.connect(2);
 	node.announce(source, ["other"], 3);
@@ -16,6 +17,7 @@ it("a new batch is stored and announced to the partners that have not announced 
 		[1, 2, 3].map((seq) => ["other", seq, 1]),
 	);
 	expect(node.outputsOfType("store").flatMap(({ change }) => change.batches ?? [])).toHaveLength(3);
+
 	const announcements = messagesIn(node.outputs, "HAVE").filter(({ data }) =>
 		data.heads.some(([key]) => key === "other"),
 	);
@@ -43,6 +45,7 @@ it("batches of a rejected key are neither requested nor accepted", () => {
 	const partner = node.connect(1);
 	node.announce(partner, ["liar"], 3);
 	expect(messagesIn(node.advance(1_000), "WANT")).toHaveLength(1);
+
 	node.run(() => node.journals.setTrust(node.journals.admit(node.now, "liar")!, "rejected"));
 	node.deliver(partner, [batchOf("liar", 1)]);
 	node.announce(partner, ["liar"], 4);
@@ -55,12 +58,15 @@ it("many forked keys are announced in one message", () => {
 	const partner = node.connect(1);
 	const keys = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 	node.announce(partner, [], 0, keys);
+
 	for (const key of keys) {
 		const batches = ["one", "other"].map((content) => ({ ...batchOf(key, 1), records: [[300_007, content] as const] }));
 		node.deliver(partner, batches);
 	}
+
 	expect(node.outputsOfType("forked").map(({ journal }) => journal.key)).toEqual(keys);
 	node.advance(10_000);
+
 	// A HAVE with a checksum is a comparison, which names the forks too.
 	const announcements = messagesIn(node.outputs, "HAVE").filter(
 		({ data }) => data.sum === undefined && data.forks.length > 0,
@@ -72,6 +78,7 @@ it("a node whose own key is forked writes no more batches under it", () => {
 	const node = new JournalsUnderTest();
 	const partner = node.connect(1);
 	node.announce(partner, [], 0, ["own"]);
+
 	const batches = ["one", "other"].map((content) => ({ ...batchOf("own", 1), records: [[300_007, content] as const] }));
 	node.deliver(partner, batches);
 	node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
@@ -84,6 +91,7 @@ it("a node whose own key is forked writes no more batches under it", () => {
 it("at the end of a search a node sends its final checksum, and earlier ones no more often than partners accept them", () => {
 	const node = new JournalsUnderTest();
 	node.connect(1);
+
 	const batches = 500;
 	for (let batch = 0; batch < batches; batch++) {
 		node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
@@ -91,6 +99,7 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 		node.run(() => node.journals.announcer.onRangeResolved(node.now));
 		node.advance(10);
 	}
+
 	node.advance(1_000);
 	const sums = messagesIn(node.outputs, "HAVE").flatMap(({ data }) => data.sum ?? []);
 	expect(sums.at(-1)).toBe(node.journals.table.checksum);

@@ -27,6 +27,7 @@ test("announcements that the partner could not deliver do not crowd out later on
 	const node = new JournalsUnderTest();
 	const [partner] = [1, 2, 3, 4, 5].map((link) => node.connect(link));
 	node.announce(partner!, keysOf("deleted there", 2_048));
+
 	node.advance(130 * WANT_TIMEOUT_MS, WANT_TIMEOUT_MS);
 	node.deliverOnRequest();
 	node.announce(partner!, ["new"]);
@@ -38,6 +39,7 @@ test("announcements of a partner that has left do not hold up those of another",
 	const node = new JournalsUnderTest();
 	const [leaver, honest] = [node.connect(1), node.connect(2)];
 	node.announce(leaver, keysOf("gone", 2_000));
+
 	node.run(() => node.journals.onUnlinked(node.now, leaver.link));
 	node.deliverOnRequest();
 	node.announce(honest, ["new"]);

@@ -122,12 +122,14 @@ it("the node waits for a batch even if the partner that announced it has left at
 it("the node requests a batch of its journal once, and waits another 2 minutes after each that arrives", () => {
 	const node = recoveringNode();
 	node.onOutput = () => {};
+
 	const partner = node.connect(1);
 	for (let count = 0; count < 5; count++) {
 		node.announce(partner, ["own"], 2);
 		node.sleep(1_000);
 	}
 	expect(messagesIn(node.outputs, "WANT")).toHaveLength(1);
+
 	node.deliver(partner, [batchOf("own", 1)]);
 	expect(endOfWait(node)).toBe(6 + 134);
 });

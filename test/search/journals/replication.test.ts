@@ -21,6 +21,7 @@ describe("the node's journal is replicated", () => {
 		journals.onHave(0, partner, { heads: [], forks: [], sum });
 		node.announce(partner);
 		expect(journals.isReplicated(0)).toBe(before);
+
 		journals.setTrust(journals.table.find("ann")!, "trusted");
 		expect(journals.isReplicated(0)).toBe(true);
 	});
@@ -57,6 +58,7 @@ it("a node is not behind with an untrusted journal that has filled its quota", (
 	const node = new JournalsUnderTest({ journals: [{ ...stored("ann"), bytes: 24 * 2 ** 20 - 8_000 }] });
 	const partner = node.connect(1);
 	node.deliverOnRequest();
+
 	const isBehind = [50, 0].map((ms) => {
 		node.announce(partner, ["ann"], 10);
 		node.sleep(ms);
@@ -71,9 +73,11 @@ it("each of many partners has 2,048 places for journals that the node lacks, whi
 	const [partner] = times(5, (link) => node.connect(link));
 	const { partners, table } = node.journals;
 	const isRemembered = (key: string): boolean => partners.withBatch(key, 1).length > 0;
+
 	node.announce(partner!, keys(2_049));
 	expect(isRemembered("key 2047")).toBe(true);
 	expect(isRemembered("key 2048")).toBe(false);
+
 	table.admit(0, "key 0");
 	node.announce(partner!, ["new"]);
 	expect(isRemembered("key 0")).toBe(true);

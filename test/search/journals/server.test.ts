@@ -101,6 +101,7 @@ it("a partner gets a batch in its turn, even if others request batches continuou
 	const server = new ServerUnderTest(21, flooding);
 	server.run(10_000, flooding);
 	server.ask(1, [["journal 1", 1, 1]]);
+
 	const before = flooding.map((link) => server.sentTo(link));
 	while (server.sentTo(1) === 0) server.run(READ_MS);
 	for (const [index, link] of flooding.entries()) expect(server.sentTo(link) - before[index]!).toBeLessThanOrEqual(1);
@@ -114,6 +115,7 @@ it("after a burst, all partners together are served at a limited rate", () => {
 		server.run(10_000, requesting);
 		const batches = requesting.map((link) => server.sentTo(link));
 		expect(Math.min(...batches)).toBeGreaterThan(0.9 * Math.max(...batches));
+
 		const all = batches.reduce((sum, each) => sum + each, 0);
 		const sent = all - before;
 		before = all;

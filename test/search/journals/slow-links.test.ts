@@ -9,6 +9,7 @@ it("a slow partner that delivers a batch every 2 s has none of them thrown away"
 	const node = new ScriptedNode({ workers: 0 });
 	const authors = ["a", "b"].map((name) => node.author(name));
 	for (const author of authors) times(16, () => author.sign());
+
 	const partner = Object.assign(node.partner(), { servesBatches: false });
 	const queue: Batch[] = [];
 	partner.listen = (message) => {
@@ -18,6 +19,7 @@ it("a slow partner that delivers a batch every 2 s has none of them thrown away"
 		}
 	};
 	partner.have({ heads: authors.map(({ head }) => head) });
+
 	let sent = 0;
 	for (node.pass(2 * SECOND); queue.length > 0; node.pass(2 * SECOND), sent++) partner.send("RESULT", [queue.shift()]);
 	expect({ sent, taken: node.events("page-taken").length }).toEqual({ sent: 32, taken: 32 });
@@ -31,12 +33,14 @@ it("a partner that delivers its own journal slowly cannot withhold a trusted one
 	const slow = Object.assign(node.partner(), { servesBatches: false });
 	const mal = node.author("mal");
 	for (const author of [eve, mal]) times(8, () => author.sign());
+
 	slow.have({ heads: [eve.head, mal.head] });
 	node.pass(SECOND);
 	ann.sign([ll(A)]);
 	slow.have({ heads: [ann.head] });
 	node.pass(SECOND);
 	honest.have({ heads: [ann.head] });
+
 	let seconds = 0;
 	for (const batch of [...eve.batches, ...mal.batches]) {
 		if (node.core.isResolved(A)) break;
@@ -65,6 +69,7 @@ it("a batch whose line takes two minutes is stored", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	const ann = node.author("ann");
 	ann.sign();
+
 	const partner = Object.assign(node.partner(), { servesBatches: false, answersPings: false });
 	partner.have({ heads: [ann.head] });
 	receiveSlowly(node, partner.link, 120 * SECOND);
@@ -78,6 +83,7 @@ it("a line that never ends keeps its link open only for a while, and not at all 
 	const stranger = node.open();
 	receiveSlowly(node, stranger.link, 15 * SECOND);
 	expect(stranger.isOpen).toBe(false);
+
 	const peer = node.connect({ answersPings: false });
 	receiveSlowly(node, peer.link, SLOW_LINE_TIMEOUT_MS + 15 * SECOND);
 	expect(peer.isOpen).toBe(false);

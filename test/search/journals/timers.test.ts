@@ -33,6 +33,7 @@ it("at the end of a search a new checksum is sent at once, and the next one 200 
 it("further batches do not put off an announcement, and it goes only to peers that have sent a HAVE", () => {
 	const node = new JournalsUnderTest();
 	node.journals.partners.add({ link: 1, peer: 1 });
+
 	node.connect(2);
 	write(node);
 	node.sleep(400);
@@ -47,8 +48,10 @@ it("a node that catches up over a fast link uses four fifths of its partner's ra
 	const node = new JournalsUnderTest();
 	node.deliverOnRequest();
 	node.announce(node.connect(1), ["old"], 968);
+
 	const counts = [50, 1_000].map((ms) => messagesIn(node.sleep(ms), "WANT").length);
 	expect(counts).toEqual([0.8 * WANT_RATE.burst, 0.8 * WANT_RATE.perSecond]);
+
 	node.sleep(1_000);
 	expect(node.journals.table.find("old")?.seq).toBe(968);
 });
@@ -56,6 +59,7 @@ it("a node that catches up over a fast link uses four fifths of its partner's ra
 it("a large trusted journal is continued when its quota allows, without a further announcement", () => {
 	const node = new JournalsUnderTest({ journals: [{ key: "ann", seq: 1, hash: hashOf("ann", 1), bytes: 2 ** 26 }] });
 	node.now = Date.UTC(2026, 0);
+
 	const journal = node.journals.table.find("ann")!;
 	node.journals.setTrust(journal, "trusted");
 	node.deliverOnRequest();
@@ -63,6 +67,7 @@ it("a large trusted journal is continued when its quota allows, without a furthe
 	node.announce(node.connect(1), ["ann"], 10);
 	node.sleep(8_000);
 	expect(journal.seq).toBe(9);
+
 	node.sleep(500);
 	expect(journal.seq).toBe(10);
 });
@@ -70,6 +75,7 @@ it("a large trusted journal is continued when its quota allows, without a furthe
 it("a request that exceeds the rate limit is answered as soon as that allows", () => {
 	const node = new JournalsUnderTest();
 	const [partner, { server }] = [node.connect(1), node.journals];
+
 	write(node);
 	node.read = { batches: [batchOf("own", 1)], bytes: 66e6 };
 	node.run(() => server.onWant(0, partner, [["own", 1, 1]]));

@@ -26,14 +26,18 @@ describe("a node requests", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [ann, bob] = [signed(node.author("ann"), 9), signed(node.author("bob"), 1)];
 		const peer = announcing(node);
+
 		// The timers of the search are at least 250 ms apart.
 		node.pass(1_200);
 		peer.have({ heads: [ann.head] });
 		expect(node.msUntil(() => wantsAt(peer).length === 1)).toBe(50);
+
 		peer.have({ heads: [bob.head] });
 		expect(node.msUntil(() => wantsAt(peer).length === 2)).toBe(500);
+
 		peer.send("RESULT", ann.batches.slice(0, 7));
 		expect(wantsAt(peer)).toHaveLength(2);
+
 		peer.send("RESULT", ann.batches.slice(7, 8));
 		expect(wantsAt(peer)).toEqual([
 			[ann.key, 1, 8],
@@ -49,6 +53,7 @@ describe("a node requests", () => {
 		const peer = announcing(node, other, ...trusted);
 		node.pass(SECOND);
 		expect(wantsAt(peer).map(([, , count]) => count)).toEqual([5, 5, 6]);
+
 		const late = signed(node.author("late"), 8);
 		peer.have({ heads: [late.head] });
 		peer.send("RESULT", other.batches.slice(0, 2));
@@ -76,9 +81,11 @@ describe("a node requests", () => {
 		const ann = signed(node.author("ann"), 1);
 		const first = announcing(node, ann);
 		node.pass(SECOND);
+
 		const second = announcing(node, signed(ann, 1));
 		node.pass(SECOND);
 		expect(wantsAt(second)).toEqual([]);
+
 		first.send("RESULT", ann.batches.slice(0, 1));
 		expect(wantsAt(second)).toEqual([[ann.key, 2, 1]]);
 	});
@@ -88,10 +95,12 @@ describe("a node requests", () => {
 		const [ann, bob] = [signed(node.author("ann"), 2), signed(node.author("bob"), 1)];
 		const [slow, leaving] = [announcing(node, ann), announcing(node, bob)];
 		node.pass(SECOND);
+
 		const other = announcing(node, ann, bob);
 		node.pass(SECOND);
 		leaving.close();
 		expect(wantsAt(other)).toEqual([[bob.key, 1, 1]]);
+
 		other.send("RESULT", bob.batches);
 		slow.send("RESULT", ann.batches.slice(0, 1));
 		expect(node.msUntil(() => wantsAt(other).length > 1)).toBe(10 * SECOND);
@@ -112,12 +121,14 @@ describe("a node requests", () => {
 				Author,
 			];
 			const slow = announcing(node, ann);
+
 			node.pass(11 * SECOND);
 			slow.have({ heads: [bob.head, dan.head] });
 			node.pass(SECOND);
 			if (delivers) slow.send("RESULT", dan.batches);
 			slow.have({ heads: [bob.head] });
 			node.pass(SECOND);
+
 			const other = announcing(node, bob);
 			node.pass(SECOND);
 			expect(wantsAt(slow)).toHaveLength(3);
@@ -132,9 +143,11 @@ describe("a node requests", () => {
 		signed(eve, 8).deliver();
 		node.feed({ type: "storage", works: false });
 		node.clear();
+
 		const peer = announcing(node, ann, eve);
 		node.pass(SECOND);
 		expect(wantsAt(peer)).toEqual([]);
+
 		node.feed({ type: "storage", works: true });
 		peer.have();
 		node.pass(SECOND);
@@ -150,6 +163,7 @@ describe("a node requests", () => {
 		node.announce(node.connect(1), ["full", "last"], 3);
 		node.advance(SECOND);
 		expect(messagesIn(node.outputs, "WANT").flatMap(({ data }) => data)).toEqual([["last", 2, 2]]);
+
 		node.journals.setTrust(table.find("full")!, "trusted");
 		node.announce(node.connect(2));
 		node.advance(SECOND);
@@ -186,6 +200,7 @@ describe("a batch", () => {
 	it("is kept if its link closes while its signature is checked, and another partner is asked for the rest", () => {
 		const { node, ann, peer } = requested(2);
 		const other = announcing(node, ann);
+
 		node.delayed.add("verify-batches");
 		peer.send("RESULT", ann.batches.slice(0, 1));
 		peer.close();
@@ -239,6 +254,7 @@ describe("a node answers", () => {
 		node.delayed.add("read-batches");
 		for (const peer of [ann, leaving, bob]) peer.send("WANT", [want(1)]);
 		expect(node.of("read-batches")).toHaveLength(1);
+
 		for (const peer of [ann, leaving]) peer.close();
 		node.release();
 		expect(seqsAt(ann)).toEqual([]);
@@ -251,6 +267,7 @@ describe("a node answers", () => {
 		node.delayed.add("await-drain");
 		for (const wants of [[want(1)], times(63, () => want(1)), [want(2), want(2)], [want(2)]]) ann.send("WANT", wants);
 		expect(seqsAt(ann)).toEqual([[1]]);
+
 		node.release();
 		expect(seqsAt(ann).flat()).toEqual([...times(64, () => 1), 2]);
 	});
@@ -269,13 +286,16 @@ describe("a node answers", () => {
 		const hash = keyOf("proof");
 		for (let index = 0; index < 6; index++) ann.send("PIECE", { hash, at: 24_576 * index });
 		ann.send("WANT", [want(1)]);
+
 		for (let index = 0; index < 6; index++) {
 			const { id } = node.of("read-piece").at(-1);
 			node.feed({ type: "piece-read", id, bytes: "abc" });
 			expect(seqsAt(ann)).toEqual([[1]]);
 		}
+
 		const pieces = times(5, (index) => ({ hash, at: 24_576 * index, bytes: "abc" }));
 		expect(ann.got("PIECE").map(({ data }) => data)).toEqual(pieces);
+
 		for (const peer of [bob, ann]) peer.send("PIECE", { hash, at: 0 });
 		bob.close();
 		node.feed({ type: "piece-read", id: node.of("read-piece").at(-1).id, bytes: "" });
@@ -286,6 +306,7 @@ describe("a node answers", () => {
 	it("all partners together with a burst of 64 MB, and then 2 MB a second", () => {
 		const { node, ann, want } = serving();
 		node.delayed.add("read-batches");
+
 		const [{ batch }] = node.stores("batches")[0]!.change.batches! as [never];
 		const isAnsweredWith = (bytes: number): boolean => {
 			node.clear();
@@ -327,8 +348,10 @@ describe("a node that has lost its database", () => {
 		node.partner();
 		expect(node.msUntil(() => node.published.length > 1)).toBe(10_750);
 		expect(node.events("journal-recovered")).toEqual([{ seq: 1 }]);
+
 		node.pass(2 * SECOND);
 		expect(node.stores("isJournalRecovered")).toHaveLength(1);
+
 		node.restart();
 		node.learn(OPEN[2]!);
 		expect(node.published).toHaveLength(3);
@@ -354,6 +377,7 @@ it("each of several requests times out after its own 10 s", () => {
 		node.announce(slow, [key]);
 		node.advance(SECOND);
 	}
+
 	const timeouts = times(3, () => {
 		node.advance(journals.fetcher.timerAt - node.now, MINUTE);
 		return node.now;
@@ -376,6 +400,7 @@ it("a RESULT that repeats its first batch is not discarded", () => {
 	const [peer, ann] = [node.partner(), node.author("ann")];
 	peer.servesBatches = false;
 	ann.publish(ll(OPEN[0]!));
+
 	// The answer to a request that timed out and to its repetition.
 	peer.send("RESULT", [ann.batches[0], ann.batches[0]]);
 	expect(node.events("page-taken")).toHaveLength(1);
@@ -387,6 +412,7 @@ it("fetches what a partner announced on the link that stays, when both had diall
 	const second = node.connect({ id: 6000, direction: "dialled" });
 	const author = node.author("absent");
 	author.sign([ll(OPEN[0]!)]);
+
 	second.have();
 	stays.have({ heads: [author.head] });
 	node.pass(500);

@@ -176,6 +176,7 @@ describe("a new record", () => {
 		knowledge.add(2, ll(WRONG));
 		knowledge.add(6, ll(RIGHT));
 		expect(knowledge.state(P)).toBe("disputed");
+
 		knowledge.setTrusted(6, true);
 		expect(knowledge.state(P)).toBe("double-checked");
 		expect(knowledge.wrongKeys(P)).toEqual([]);

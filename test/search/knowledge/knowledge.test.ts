@@ -77,7 +77,9 @@ type Range = typeof ranges extends fc.Arbitrary<infer Value> ? Value : never;
  */
 function exponentAt(start: number, at: number): number {
 	let exponent = Math.max(3, start + at);
-	if (at % 8 !== 0) while (!isPrime(exponent)) exponent++;
+	if (at % 8 !== 0) {
+		while (!isPrime(exponent)) exponent++;
+	}
 	return exponent;
 }
 
@@ -107,6 +109,7 @@ class Pair {
 		this.oracle = new Oracle(bounds.from, bounds.to ?? Infinity);
 		this.knowledge.setTrusted(KEYS, true);
 		this.oracle.trusted.add(KEYS);
+
 		for (const exponent of numbersIn({ start: Math.max(3, start), end: start + resolvedWidth })) {
 			if (!failsQuickCheck(exponent)) this.add(KEYS, { kind: "factor", exponent, factor: "7" });
 		}
@@ -118,8 +121,9 @@ class Pair {
 	}
 
 	apply(step: Step): void {
-		if (step.type === "add") this.add(step.key, recordAt(this.#start, step));
-		else if (step.type === "trust") {
+		if (step.type === "add") {
+			this.add(step.key, recordAt(this.#start, step));
+		} else if (step.type === "trust") {
 			this.oracle.trusted[step.isTrusted ? "add" : "delete"](step.key);
 			this.knowledge.setTrusted(step.key, step.isTrusted);
 		} else if (step.type === "reject") {
@@ -146,6 +150,7 @@ class Pair {
 			expect(knowledge.state(exponent), String(exponent)).toBe(oracle.state(exponent));
 		}
 		expect(knowledge.frontier).toBe(oracle.frontier(end));
+
 		const blocks = oracle.openBlocks(end);
 		expect(knowledge.openBlocks(blocks.length, () => false)).toEqual(blocks);
 		expect(knowledge.openBlocks(1, (block) => block === blocks[0]?.start)).toEqual(
@@ -160,8 +165,10 @@ class Pair {
 		knowledge.openBlocks(1, (block) => block < end + 1_024);
 		expect(knowledge.gaps(Infinity)).toEqual(oracle.gaps(end + WIDTH));
 		expect(knowledge.gaps(2)).toEqual(oracle.gaps(end + WIDTH).slice(0, 2));
+
 		const bounds = [Math.max(oracle.from, start), start + 31.5, start + 32, end].sort((a, b) => a - b);
 		if (oracle.to < end) return;
+
 		expect(knowledge.states.strip(bounds)).toEqual(
 			bounds.slice(1).map((to, index) => oracle.column(Math.ceil(bounds[index]!), Math.ceil(to))),
 		);
@@ -196,13 +203,16 @@ describe("Knowledge", () => {
 				const one = new Knowledge({ from: start });
 				for (const keyId of trustedKeys) one.setTrusted(keyId, true);
 				for (const step of set) one.add(step.key, recordAt(start, step));
+
 				const two = new Knowledge({ from: start });
 				two.setTrusted(0, true);
 				for (const step of other) two.add(step.key, recordAt(start, step));
 				for (const keyId of [0, 1, 2, 3]) two.setTrusted(keyId, trustedKeys.includes(keyId));
+
 				const three = new Knowledge({ from: start });
 				for (const keyId of trustedKeys) three.setTrusted(keyId, true);
 				three.addPacked(packedOf(start, other), Uint32Array.of(3, 2, 1, 0));
+
 				const [seen, ...others] = [one, two, three].map((knowledge) => viewOf(knowledge, start));
 				for (const view of others) expect(view).toEqual(seen);
 			}),
@@ -224,12 +234,15 @@ describe("Knowledge", () => {
 	it("reopens the exponents of a key that loses its trust, and closes them again if it is trusted again", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
+
 		for (const exponent of primesBetween(3, 20_000)) {
 			knowledge.add(1, { kind: "PRP", exponent, res64: RESIDUES[4], shift: 0 });
 		}
+
 		const high = knowledge.frontier!;
 		knowledge.setTrusted(1, false);
 		expect(knowledge.frontier).toBe(3);
+
 		knowledge.setTrusted(1, true);
 		expect(knowledge.frontier).toBe(high);
 	});
@@ -267,6 +280,7 @@ describe("Knowledge", () => {
 		const knowledge = new Knowledge({ from: 3 });
 		knowledge.setTrusted(1, true);
 		knowledge.add(1, { kind: "LL", exponent: 136_279_841, res64: RESIDUES[0], shift: 0 });
+
 		// The prime exponents between this gap and the record all give small factors.
 		expect(knowledge.gaps(5)).toEqual([{ start: 0, end: 136_279_712 }]);
 		expect(knowledge.state(136_279_841)).toBe("prime");
@@ -287,6 +301,7 @@ describe("Knowledge", () => {
 		const thousands = isLong ? 1_000 : 200;
 		const knowledge = new Knowledge({});
 		for (let keyId = 0; keyId < 100; keyId++) knowledge.setTrusted(keyId, true);
+
 		// Four of five primes, because about that many pass the quick check.
 		const exponents = primesBetween(3, 19_500 * thousands).filter((_, index) => index % 5 !== 0);
 		const chunk = packedRecords(Uint32Array.from(exponents.slice(0, 1_000 * thousands)), 1_050 * thousands);
@@ -295,6 +310,7 @@ describe("Knowledge", () => {
 			Uint32Array.from({ length: 100 }, (_, keyId) => keyId),
 		);
 		expect(knowledge.size.records).toBe(1_050 * thousands);
+
 		knowledge.openBlocks(40 * thousands, () => false);
 		expect(knowledge.size.bytes).toBeLessThan(64_000 * thousands);
 	});

@@ -39,15 +39,19 @@ export class Oracle {
 			this.trusted.has(key) || (record.kind === "factor" && !this.rejected.has(key));
 		const trusted = this.entries.filter((entry) => entry.record.exponent === exponent && isTrusted(entry));
 		if (trusted.some(({ record }) => record.kind === "factor")) return "factored";
+
 		const kinds = (["LL", "PRP"] as const).map((kind) => this.#votes(trusted, kind)).filter((votes) => votes.size > 0);
 		if (kinds.length === 0) return "open";
+
 		const winners = kinds.flatMap((votes) => winnerOf(votes));
 		const verdicts = new Set(winners.map(({ record }) => claimsPrime(record)));
 		if (verdicts.size === 2) return "disputed";
 		if (verdicts.size === 1) return verdicts.has(true) ? "prime" : "double-checked";
 		if (kinds.some((votes) => votes.size > 1)) return "disputed";
+
 		const single = new Set(trusted.map(({ record }) => claimsPrime(record)));
 		if (single.size === 2) return "disputed";
+
 		return single.has(true) ? "prime" : "tested";
 	}
 
@@ -63,6 +67,7 @@ export class Oracle {
 				votes.set(res64, [...(votes.get(res64) ?? []), own.get(res64)!]);
 			}
 		}
+
 		return votes;
 	}
 
@@ -96,6 +101,7 @@ export class Oracle {
 		);
 		const highest = resolved.at(-1);
 		if (frontier === null || highest === undefined) return [];
+
 		const gaps: Block[] = [];
 		let isInGap = false;
 		for (let block = blockOf(frontier); block.end <= blockOf(highest).start; block = blockOf(block.end)) {
@@ -105,6 +111,7 @@ export class Oracle {
 			if (isUnresolved) gaps.push({ start: isInGap ? gaps.pop()!.start : block.start, end: block.end });
 			isInGap = isUnresolved;
 		}
+
 		return gaps;
 	}
 

@@ -17,8 +17,9 @@ const RESIDUES = { tested: [5], "double-checked": [5, 5], disputed: [5, 6], prim
 function give(knowledge: Knowledge, state: keyof typeof RESIDUES | "factored", ...exponents: number[]): void {
 	for (const key of [1, 2]) knowledge.setTrusted(key, true);
 	for (const exponent of exponents) {
-		if (state === "factored") knowledge.add(1, { kind: "factor", exponent, factor: "7" });
-		else {
+		if (state === "factored") {
+			knowledge.add(1, { kind: "factor", exponent, factor: "7" });
+		} else {
 			for (const [index, residue] of RESIDUES[state].entries()) {
 				knowledge.add(index + 1, { kind: "LL", exponent, res64: String(residue).padStart(16, "0"), shift: 0 });
 			}
@@ -48,9 +49,11 @@ describe("the exponents to test", () => {
 		const knowledge = new Knowledge({ from: 8_192 });
 		const interval = { start: OPEN[3]!, end: OPEN.at(-2) };
 		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 5);
+
 		give(knowledge, "tested", OPEN[2]!, OPEN[3]!);
 		give(knowledge, "disputed", OPEN[4]!);
 		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 6);
+
 		for (const key of [1, 2]) knowledge.setTrusted(key, false);
 		expect(knowledge.states.countOpen(interval)).toBe(OPEN.length - 5);
 	});
@@ -60,8 +63,10 @@ describe("the exponents to test", () => {
 		const frontiers = (): unknown => [knowledge.frontier, knowledge.unlistedFrontier];
 		give(knowledge, "tested", ...OPEN.slice(0, 2));
 		expect(frontiers()).toEqual([OPEN[2], OPEN[2]]);
+
 		give(knowledge, "disputed", OPEN[5]!);
 		expect(frontiers()).toEqual([OPEN[2], OPEN[2]]);
+
 		give(knowledge, "disputed", OPEN[1]!);
 		expect(frontiers()).toEqual([OPEN[1], OPEN[1]]);
 	});
@@ -84,6 +89,7 @@ describe("the exponents to test", () => {
 		expect(skipped).toBeGreaterThanOrEqual(4_096);
 		expect(skipped).toBeLessThan(6_000);
 		expect(knowledge.isScanCutShort).toBe(true);
+
 		knowledge.openBlocks(1, () => false, undefined, null);
 		expect(knowledge.isScanCutShort).toBe(false);
 	});
@@ -152,6 +158,7 @@ describe("the gaps", () => {
 		give(knowledge, "factored", ...between(9_216, 9_728), ...primesBetween(16_384, 24_576));
 		give(knowledge, "factored", ...primesBetween(41_088, 41_216), 41_221);
 		knowledge.openBlocks(1, (start) => start < 10_000);
+
 		const gaps = [
 			{ start: 8_704, end: 9_216 },
 			{ start: 9_728, end: 16_384 },
@@ -179,8 +186,10 @@ describe("a column of the progress bar", () => {
 	it("counts each state, in whole chunks and in parts of them", () => {
 		const knowledge = new Knowledge({ from: 8_192, to: 24_575 });
 		openIn(knowledge);
+
 		const states = ["tested", "double-checked", "factored", "disputed", "prime"] as const;
 		for (const [index, state] of states.entries()) give(knowledge, state, OPEN[index]!);
+
 		const results = { tested: 1, doubleChecked: 1, factored: 1, disputed: 1, primes: 1 };
 		expect(knowledge.states.strip([8_192, 24_576])).toEqual([{ ...results, open: OPEN.length - 5 }]);
 		expect(knowledge.states.strip([8_192, 15_000, 20_000])).toEqual([

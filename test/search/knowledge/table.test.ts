@@ -44,6 +44,7 @@ it("a forgotten key leaves nothing to the next key with its number, and the resu
 	const table = tableOf([1, 2, 3, 4].map((key) => entry(key)));
 	table.insert(Q, entry(2));
 	table.forget([2, 4]);
+
 	table.insert(Q, entry(2, FACTOR));
 	expect(unpacked(table.of(P)).map(({ key }) => key)).toEqual([1, 3]);
 	expect(table.of(Q)).toEqual([entry(2, FACTOR)]);

@@ -38,6 +38,7 @@ describe("a begun test", () => {
 		const node = testing(0.375, { secondsPerTest: 10 });
 		node.expectFrom(node.now + 3 * SECOND, () => stored(node).length > 0);
 		expect(stored(node)).toMatchObject([{ exponent: A, reason: "own-block", done: expect.closeTo(0.3) }]);
+
 		node.progress.set(A, 0.39);
 		node.pass(2 * SECOND);
 		node.progress.set(A, 0.395);
@@ -50,9 +51,11 @@ describe("a begun test", () => {
 	it("is remembered at once if it is long or a check, and until it ends", () => {
 		const node = testing(0);
 		expect(stored(node)).toMatchObject([{ exponent: A, done: 0 }]);
+
 		node.finish();
 		node.pass(SECOND);
 		expect(stored(node)).toEqual([]);
+
 		node.restart({ secondsPerTest: 10 });
 		node.author("ann").publish(ll(B, PRIME_RESIDUE));
 		node.feed({ type: "stop" });
@@ -72,6 +75,7 @@ describe("a begun test", () => {
 		if (cause === "Sleep") node.feed({ type: "sleep" });
 		else node.restart({ afterMs: DAY });
 		expect(node.tests).toEqual([]);
+
 		node.feed({ type: "wake-up" });
 		node.clear();
 		times(2, () => node.author("ann").lease([A]));
@@ -79,6 +83,7 @@ describe("a begun test", () => {
 		expect(node.tests).toEqual([A]);
 		expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.25 }]);
 		expect(node.carrier.got("LEASE").at(-1)).toMatchObject({ data: [{ cells: [300_000] }] });
+
 		node.progress.clear();
 		node.author("ann").lease([A]);
 		expect(node.tests).toEqual([A]);
@@ -93,6 +98,7 @@ describe("a begun test", () => {
 		] as const) {
 			node.progress.set(exponent, done);
 		}
+
 		const after = (options: Options): number[] => {
 			node.restart({ afterMs: HOUR, ...options });
 			node.pass(0);
@@ -108,6 +114,7 @@ describe("a begun test", () => {
 		const node = testing(0.25);
 		node.restart({ searches: false });
 		expect(node.core.isSuperseded(A)).toBe(false);
+
 		node.author("ann").publish(factor(A));
 		node.search();
 		node.pass(SECOND);
@@ -123,6 +130,7 @@ describe("a begun test", () => {
 		expect(node.tests).toEqual([]);
 		expect(node.blocks).toEqual([]);
 		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.1, why: "settled" }]);
+
 		node.feed({ type: "tested", exponent: A, outcome: { kind: "LL", res64: PRIME_RESIDUE, shift: 1 } });
 		expect(node.published.map(([exponent]) => exponent)).not.toContain(A);
 	});
@@ -138,6 +146,7 @@ describe("a begun test", () => {
 		const node = testing(0.1, { from: B, to: B, secondsPerTest: 100 });
 		node.author("ann").publish(reserve(C, 0.46), reserve(A, 0.44), ll(OPEN[3]!));
 		node.restart({ from: 4_093, to: OPEN[3]!, workers: 5, loadsLate: true, searches: false, afterMs: MINUTE });
+
 		const saves = [4_093, A, B, C, OPEN[3]!].map((exponent) => ({ exponent, done: 0.5 }));
 		node.feed({ type: "files-found", saves, downloads: [] });
 		node.load();
@@ -193,6 +202,7 @@ describe("a begun test", () => {
 		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_000, searches: false });
 		node.learn(A, WRONG);
 		node.trusted("ann").publish(ll(A));
+
 		node.search();
 		node.progress.set(A, 0.5);
 		node.restart();
@@ -213,6 +223,7 @@ describe("a begun test", () => {
 		node.restart({ searches: false });
 		if (state === "running") node.search();
 		expect(node.events("test-continued")).toEqual(state === "running" ? [{ exponent, done: 0.1235 }] : []);
+
 		if (why === "leased") ann.publish(reserve(exponent, 0.9));
 		ann.publish(factor(exponent));
 		node.jump(SECOND);
@@ -241,10 +252,12 @@ describe("a begun test", () => {
 			const node = testing(0.1);
 			node.jump(SECOND);
 			node.fail();
+
 			if (restarts) {
 				restartWithSave(node, done);
 				node.search();
 			}
+
 			node.progress.set(A, restarts ? 0.1 : done);
 			node.jump(200 * SECOND);
 			node.fail();
@@ -273,11 +286,13 @@ describe("a begun test", () => {
 		const node = testing(0.05, { to });
 		const exponent = node.tests[0]!;
 		node.pass(SECOND);
+
 		for (const afterMs of [49 * SECOND, SECOND]) {
 			node.fail();
 			expect(node.tests).toEqual([exponent]);
 			node.pass(afterMs);
 		}
+
 		node.fail();
 		const failedAt = node.now;
 		if (to === B) node.finish();
@@ -300,6 +315,7 @@ describe("a begun check", () => {
 		expect(node.tests).toEqual([exponent]);
 		expect(node.core.status().checksDone).toBe(0);
 		expect(node.blocks).toEqual([]);
+
 		node.restart();
 		node.pass(0);
 		expect(node.tests).toEqual([exponent]);
@@ -321,8 +337,10 @@ describe("a begun check", () => {
 		node.progress.set(FACTORABLE[1]!, 0.9);
 		node.jump(SECOND);
 		expect(reservations(node)).toEqual([]);
+
 		node.author("bob").publish(factor(FACTORABLE[1]!));
 		expect(node.tests).toHaveLength(count);
+
 		node.restart({ searches: false });
 		node.jump(SECOND);
 		expect(node.events("test-given-up")).toEqual([]);
@@ -358,6 +376,7 @@ describe("a begun check", () => {
 		node.feed({ type: "verdict", exponent, verdict: "known", outcome: null });
 		expect(node.tests).toEqual([exponent]);
 		expect(node.of("test")).toHaveLength(1);
+
 		node.learn(exponent);
 		expect(node.tests).toEqual([]);
 	});
@@ -383,6 +402,7 @@ describe("a node reserves", () => {
 	] as const)("the exponent %i for a test of %i s: %s", ([exponent, secondsPerTest, isReserved]) => {
 		const node = testing(0, { from: exponent, to: exponent, secondsPerTest });
 		expect(reservations(node)).toEqual(isReserved ? [reserve(exponent)] : []);
+
 		node.finish();
 		node.pass(SECOND);
 		expect(reservations(node).length).toEqual(Number(isReserved));
@@ -459,6 +479,7 @@ describe("of two keys that have reserved an exponent", () => {
 		node.author(name).deliver();
 		expect(node.tests).toEqual(continues ? [A] : []);
 		expect(node.blocks).toEqual(continues ? [300_000] : []);
+
 		const answer = continues ? (own > others ? [reserve(A, own)] : []) : [[A, "A"]];
 		expect(reservations(node)).toEqual([reserve(A), ...answer]);
 	});
@@ -487,9 +508,11 @@ describe("of two keys that have reserved an exponent", () => {
 		node.author("ann").publish(reserve(A, 0.2));
 		expect(node.stores("lease").at(-1).change.lease!.cells).toEqual([]);
 		expect(stored(node)).toMatchObject(done > 0.03 ? [{ isLeft: true }] : []);
+
 		node.restart();
 		node.pass(SECOND);
 		expect(node.tests).toEqual([]);
+
 		node.author("ann").publish([A, "A"]);
 		node.pass(SECOND);
 		expect(node.tests).toEqual([A]);
@@ -519,9 +542,11 @@ describe("of two keys that have reserved an exponent", () => {
 		expect(givesWay(0.25 - 2 / 256)).toBe(true);
 		expect(givesWay(0)).toBe(true);
 		expect(givesWay(0)).toBe(true);
+
 		node.restart();
 		node.pass(0);
 		expect(givesWay(0)).toBe(false);
+
 		node.finish();
 		expect(givesWay(0)).toBe(true);
 	});
@@ -534,6 +559,7 @@ it("the result of a check does not make a node give way again", () => {
 	node.progress.set(node.tests[0]!, 0.25);
 	ann.publish(ll(OPEN[300]!), reserve(node.tests[0]!, 0.9));
 	expect(node.finish()).toBe(OPEN[300]);
+
 	const { tests } = node;
 	ann.publish(reserve(tests[0]!, 0.9));
 	expect(node.tests).toEqual(tests);
@@ -561,10 +587,12 @@ describe("the reservation of another key", () => {
 		const node = waiting();
 		node.author("ann").publish(reserve(A));
 		const end = node.now + 2_800 * SECOND;
+
 		for (const name of ["ann", "bob"]) {
 			node.jump(2 * MINUTE);
 			node.author(name).publish(reserve(A));
 		}
+
 		node.restart();
 		node.search();
 		node.expectFrom(end, () => node.running.has(A));
@@ -587,13 +615,16 @@ describe("the reservation of another key", () => {
 		node.author("ann").publish(reserve(B, 1), reserve(A, 0.25));
 		node.jump(MINUTE);
 		node.author("ann").lease([]);
+
 		const shown = (lastSeenAt: number): object[] => [
 			{ exponent: A, key, done: 0.25, lastSeenAt },
 			{ exponent: B, key, done: 1, lastSeenAt },
 		];
+
 		const seenAt = node.now;
 		node.jump(SECOND);
 		expect(node.shared.reservations).toMatchObject(shown(seenAt));
+
 		node.restart();
 		node.clockLagMs = writtenAt + 1;
 		node.now = 0;
@@ -646,6 +677,7 @@ describe("the reservation of another key", () => {
 		const node = waiting({ to: B });
 		node.author("ann").publish(reserve(A));
 		node.restart({ loadsLate: true, afterMs: MINUTE });
+
 		node.author("ann").sign([[A, "A"], reserve(B)]);
 		node.carrier.have({ heads: [node.author("ann").head] });
 		node.partner().close();
@@ -657,6 +689,7 @@ describe("the reservation of another key", () => {
 	it("keeps a restarted node from taking up that block of its lease", () => {
 		const node = new ScriptedNode({ from: 2_000_000, secondsPerTest: 1 });
 		node.pass(0);
+
 		const { blocks } = node;
 		node.author("ann").publish(reserve(openFrom(blocks.at(-1)!, 1)[0]!));
 		node.restart();
@@ -715,6 +748,7 @@ describe("a begun test outside a new range", () => {
 		node.pass(4 * SECOND);
 		node.restart({ ...range, afterMs: HOUR });
 		node.pass(0);
+
 		const order = [];
 		while (node.tests.length > 0) order.push(node.finish());
 		expect(order.indexOf(A)).toBe(isFirst ? 0 : order.length - 1);
@@ -725,6 +759,7 @@ it("a check that keeps failing waits as long as its failures have lasted, up to 
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
 	node.trusted("ann").publish(ll(A));
 	node.fail();
+
 	for (const [afterMs, pauseMs] of [
 		[10 * SECOND, 10 * SECOND],
 		[DAY, HOUR],
@@ -733,6 +768,7 @@ it("a check that keeps failing waits as long as its failures have lasted, up to 
 		node.fail();
 		node.expectFrom(node.now + pauseMs, () => node.running.has(A));
 	}
+
 	node.progress.set(A, 0.5);
 	node.pass(SECOND);
 	node.fail();
@@ -753,6 +789,7 @@ it("a check is not given up for the reservation of another key", () => {
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, workers: 2, searches: false });
 	node.trusted("ann").publish(ll(A), ll(B));
 	node.trusted("eve").publish(ll(A, WRONG));
+
 	node.pass(SECOND);
 	node.search();
 	node.trusted("bob").publish(reserve(A, 0.9));
@@ -768,6 +805,7 @@ it("only checks continue while the search pauses after a prime", () => {
 	node.finish(3_217);
 	node.pass(2 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([A]);
 });
@@ -784,10 +822,12 @@ it("a begun check continues during the pause after a shared prime, and other beg
 	node.feed({ type: "files-found", saves, downloads: [] });
 	node.load();
 	node.msUntil(() => node.tests.length > 0);
+
 	// The worker gets its next test before the protocol learns of the prime.
 	expect(node.finish()).toBe(216_091);
 	expect(node.finish()).toEqual(B);
 	expect(node.tests).toEqual([]);
+
 	node.trusted("ann").publish(ll(A));
 	node.fail(A);
 	expect(node.tests).toEqual([A]);
@@ -797,6 +837,7 @@ it("a reservation that is dated back counts from its arrival for the next key", 
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false });
 	node.author("eve").sign([reserve(A)], { time: node.now / 1_000 - 86_400 });
 	node.author("eve").deliver();
+
 	const end = node.now + 2_800 * SECOND;
 	node.jump(MINUTE);
 	node.author("ann").publish(reserve(A));
@@ -808,6 +849,7 @@ it("the time of trusted keys counts from the first of their reservations", () =>
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 100, searches: false });
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	ann.publish(reserve(A));
+
 	const end = node.now + 2_800 * SECOND;
 	node.jump(10 * MINUTE);
 	bob.publish(reserve(A));
@@ -827,6 +869,7 @@ it("the first time of a reservation is stored only if a second key has reserved 
 	times(2, () => node.author("ann").publish(reserve(A), reserve(B)));
 	node.author("bob").publish(reserve(B));
 	expect(node.database.state.agenda?.firstReserved).toMatchObject([{ exponent: B }]);
+
 	node.learn(B);
 	node.jump(MINUTE);
 	expect(node.database.state.agenda?.firstReserved).toBeUndefined();
@@ -836,10 +879,12 @@ it("a node that has done 90 % does not give way to one that has done 5 %", () =>
 	const node = testing(0.02, { secondsPerTest: 3_000 });
 	const ann = node.trusted("ann");
 	node.pass(MINUTE);
+
 	// Ann has chosen the same exponent, and is switched off at 5 %, before she hears of this node.
 	ann.publish(reserve(A, 0));
 	node.progress.set(A, 0.9);
 	node.jump(44 * MINUTE);
+
 	// She is back, and answers this node's record of 2 %.
 	ann.publish(reserve(A, 0.05));
 	expect(node.tests).toEqual([A]);
@@ -851,6 +896,7 @@ it("a reservation is repeated within a week after a clock that was ahead is corr
 	node.clockLagMs = 365 * DAY;
 	node.pass(SECOND);
 	node.clockLagMs = 0;
+
 	for (let day = 1; day <= 20; day++) {
 		node.progress.set(A, day / 30);
 		node.jump(DAY);
@@ -873,12 +919,14 @@ it("a test that has run well for ten days since it lost its save keeps its worke
 	const [exponent] = node.tests as [number];
 	node.pass(SECOND);
 	node.fail();
+
 	node.restart({ loadsLate: true });
 	node.feed({ type: "files-found", saves: [], downloads: [] });
 	node.load();
 	node.progress.clear();
 	node.pass(0);
 	expect(node.tests).toEqual([exponent]);
+
 	node.progress.set(exponent, 0.33);
 	node.jump(10 * DAY);
 	node.fail();
@@ -892,6 +940,7 @@ it("a false reservation of a neighbour that needs no test does not double the de
 	const { start, end } = blockOf(target);
 	const node = new ScriptedNode({ from: start, to: end - 1, secondsPerTest: 1_000, searches: false });
 	node.author("ann").publish(reserve(target));
+
 	node.search();
 	node.jump(25_290 * SECOND);
 	node.author("ann").publish(reserve(neighbourOf(target)!));
@@ -916,6 +965,7 @@ it("a node that recovers its journal does not end the reservations of the tests 
 		old.sign([[exponent, "A", 0]]);
 		old.sign([ll(exponent)]);
 	}
+
 	node.database.lose();
 	node.restart({ isCrash: true, loadsLate: false });
 	old.deliver();
@@ -936,6 +986,7 @@ it("two nodes that choose the same long test at the same time do not both give i
 	) as [ScriptedNode, ScriptedNode];
 	for (const each of [node, rival]) each.partner();
 	for (const each of [node, rival]) each.search();
+
 	// Each gets the other's lease, and then its reservation.
 	for (const [each, other] of [
 		[node, name],
@@ -954,6 +1005,7 @@ it("a reservation that was ended stays so after a restart, although its holder's
 	ann.publish([A, "A"]);
 	node.pass(SECOND);
 	expect(node.shared.reservations).toEqual([]);
+
 	node.restart();
 	expect(node.shared.reservations).toEqual([]);
 });
@@ -962,10 +1014,12 @@ it("the reservations of finished tests do not displace that of a running one", (
 	const node = new ScriptedNode({ secondsPerTest: 3_000, searches: false });
 	const ann = node.trusted("ann");
 	ann.sign([[A, "A", 500_000]]);
+
 	for (const exponent of OPEN.slice(1, 129)) {
 		ann.sign([[exponent, "A", 0]]);
 		ann.sign([ll(exponent)]);
 	}
+
 	ann.deliver();
 	node.pass(30 * SECOND);
 	expect(ann.status?.batches).toBe(ann.batches.length);
@@ -976,6 +1030,7 @@ it("the second run of a prime does not wait for a test that was begun before", (
 	const node = new ScriptedNode({ from: 216_091, to: 216_200, secondsPerTest: 30 * 86_400, workers: 8 });
 	node.pass(5 * SECOND);
 	for (const exponent of node.tests) node.progress.set(exponent, exponent === 216_091 ? 0.9 : 0.01);
+
 	node.pass(2 * SECOND);
 	node.restart({ workers: 1 });
 	node.pass(5 * SECOND);
@@ -989,10 +1044,12 @@ it.for([0, 30 * DAY])(
 	(backMs) => {
 		const node = new ScriptedNode({ secondsPerTest: 1_000 });
 		node.pass(SECOND);
+
 		const exponent = node.tests[0]!;
 		node.progress.set(exponent, 0.1);
 		node.pass(2 * SECOND);
 		node.fail();
+
 		node.restart({ afterMs: -backMs });
 		node.pass(SECOND);
 		node.fail(exponent);
@@ -1008,6 +1065,7 @@ it("a node stores the exact progress when it stops, and does not log the end of 
 	node.pass(SECOND);
 	node.feed({ type: "stop" });
 	expect(stored(node)).toMatchObject([{ done: 0.0123 }]);
+
 	node.restart({ searches: false });
 	ann.publish(ll(A));
 	node.pass(2 * SECOND);
@@ -1020,6 +1078,7 @@ it("a reservation holds again when the result that had resolved its exponent pro
 	const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
 	ann.publish(reserve(A, 0.5));
 	eve.publish(ll(A, WRONG));
+
 	node.pass(2 * MINUTE);
 	eve.publish(LIE);
 	node.search();
@@ -1032,12 +1091,14 @@ it("a test that was left to another key is reserved again when that key gives it
 	const node = new ScriptedNode({ secondsPerTest: 32_000 });
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	node.pass(SECOND);
+
 	const exponent = node.tests[0]!;
 	node.progress.set(exponent, 0.4);
 	node.pass(2 * SECOND);
 	ann.publish([exponent, "A", 500_000]);
 	node.pass(2 * SECOND);
 	expect(node.tests).not.toContain(exponent);
+
 	ann.publish([exponent, "A"]);
 	node.pass(MINUTE);
 	bob.publish([exponent, "A", 0]);
@@ -1058,9 +1119,11 @@ it("a test that has to start again after a failure gives way to a key that is re
 	const node = new ScriptedNode({ secondsPerTest: 32_000 });
 	const ann = node.trusted("ann");
 	node.pass(SECOND);
+
 	const exponent = node.tests[0]!;
 	node.progress.set(exponent, 0.9);
 	node.pass(2 * SECOND);
+
 	node.fail();
 	node.progress.set(exponent, 0.01);
 	node.pass(MINUTE);
@@ -1072,6 +1135,7 @@ it("a test that has to start again after a failure gives way to a key that is re
 it("a test that has started again keeps its worker at a single failure days later", () => {
 	const node = new ScriptedNode({ secondsPerTest: (30 * DAY) / SECOND });
 	node.pass(0);
+
 	const [exponent] = node.tests as [number];
 	for (const done of [0.8, 0.1]) {
 		node.progress.set(exponent, done);
@@ -1085,11 +1149,13 @@ it("a test that was left at 40 % is not left to a further key that has just begu
 	const node = new ScriptedNode({ secondsPerTest: (30 * DAY) / SECOND });
 	const ann = node.trusted("ann");
 	node.pass(SECOND);
+
 	const exponent = node.tests[0]!;
 	node.progress.set(exponent, 0.4);
 	node.pass(SECOND);
 	ann.publish([exponent, "A", 450_000]);
 	expect(node.tests).not.toContain(exponent);
+
 	// Both records arrive after the night.
 	ann.sign([[exponent, "A"]]);
 	node.restart({ afterMs: 12 * HOUR });
@@ -1105,6 +1171,7 @@ it("a reservation that arrived while the clock was behind counts once the clock 
 	const node = new ScriptedNode({ from: exponent, to: exponent, secondsPerTest: 30 * 86_400, searches: false });
 	const holder = node.trusted("holder");
 	holder.sign([[exponent, "A", 500_000]], { time: Math.floor((node.now + 2 * DAY) / SECOND) });
+
 	holder.deliver();
 	node.clockLagMs = 2 * DAY;
 	node.pass(MINUTE);
@@ -1127,10 +1194,12 @@ describe("an exponent that the user takes over", () => {
 		node.feed({ type: "search" });
 		node.pass(MINUTE);
 		expect(node.tests).toEqual([]);
+
 		node.feed({ type: "take-over", exponent: A });
 		node.pass(MINUTE);
 		expect(node.tests).toEqual([A]);
 		expect(reservations(node)).toEqual([reserve(A)]);
+
 		return { node, ann };
 	}
 

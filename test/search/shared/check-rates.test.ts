@@ -31,6 +31,7 @@ describe("a result of a trusted key", () => {
 		const start = node.now;
 		const [ann] = times(3, (index) => node.trusted(`key ${index}`));
 		for (const author of [ann!, node.author("eve")]) author.lease([400_000], 600);
+
 		while (node.now < start + 50 * SECOND) node.jump(8 * SECOND);
 		ann!.publish(ll(A));
 		node.pass(5 * SECOND);
@@ -68,12 +69,14 @@ describe("an untrusted key", () => {
 	it("has 3 results checked after the time of 4 tests, and the next key 10 s and 3 tests later", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 9 });
 		node.author("ann").publish(...results(0, 4));
+
 		const start = node.now;
 		node.author("bob").publish(...results(4, 3));
 		node.expectFrom(start + 40 * SECOND, () => node.tests.length > 0);
 		expect(times(3, () => node.finish())).toEqual([A, B, C]);
 		expect(node.author("ann").trust).toBe("trusted");
 		expect(node.tests).toEqual([]);
+
 		node.expectFrom(start + 80 * SECOND, () => node.tests.length > 0);
 		expect(node.tests).toEqual(OPEN.slice(4, 7));
 	});
@@ -91,6 +94,7 @@ describe("an untrusted key", () => {
 		const node = new ScriptedNode(NO_WORK);
 		node.author("ann").publish(...results(0, 2));
 		node.jump(MINUTE);
+
 		const start = node.now;
 		node.author("ann").publish(...results(2, 1));
 		node.expectFrom(start + 5 * SECOND, () => node.tests.length > 0);
@@ -121,6 +125,7 @@ describe("an untrusted key", () => {
 		const node = new ScriptedNode({ ...NO_WORK, workers: 1 });
 		node.author("ann").publish(...results(0, 3));
 		node.author("bob").publish(...results(3, 3));
+
 		node.jump(MINUTE);
 		node.jump(MINUTE);
 		node.author("bob").publish(LIE);
@@ -196,6 +201,7 @@ describe("a claimed prime", () => {
 		const ann = node.trusted("ann");
 		ann.publish(ll(A), ll(B), ...primes(C));
 		node.trusted("bob").publish(ll(B, WRONG));
+
 		node.random = () => 0;
 		ann.publish(ll(D));
 		node.pass(SECOND);
@@ -220,6 +226,7 @@ it.for([
 	node.author("eve").publish(...records);
 	node.jump(MINUTE);
 	times(3, () => node.finish());
+
 	const end = node.now + 360 * SECOND;
 	node.author("eve").publish(LIE);
 	node.author("ann").publish(...results(10, 3));
@@ -229,11 +236,14 @@ it.for([
 it.for(["after", "before"])("results published %s a key is trusted are double-checked", (when) => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
 	node.pass(0);
+
 	const lies = OPEN.slice(0, 200).map((exponent) => ll(exponent, WRONG));
 	if (when === "before") node.author("ann").publish(...lies);
+
 	const ann = node.trusted("ann");
 	if (when === "after") ann.publish(...lies);
 	expect(node.core.isResolved(OPEN[0]!)).toBe(true);
+
 	node.pass(10 * MINUTE);
 	expect(node.tests).toHaveLength(1);
 });
@@ -241,12 +251,15 @@ it.for(["after", "before"])("results published %s a key is trusted are double-ch
 it.for([true, false])("a key that has lost its confirmer is checked (restart: %s)", (restarts) => {
 	const node = new ScriptedNode(NO_WORK);
 	node.pass(0);
+
 	const [ann, bob] = [node.trusted("ann"), node.author("bob")];
 	bob.publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent)));
 	ann.publish(...OPEN.slice(0, 3).map((exponent) => ll(exponent)));
 	expect(bob.trust).toBe("trusted");
+
 	ann.publish(LIE);
 	expect(bob.trust).toBe("untrusted");
+
 	if (restarts) node.restart();
 	node.pass(10 * MINUTE);
 	expect(node.tests).toHaveLength(1);
@@ -277,6 +290,7 @@ it("only results that are not confirmed yet are checked to trust a key", () => {
 	const [ann, bob] = [node.trusted("ann"), node.author("bob")];
 	bob.publish(ll(A), ll(B), ll(C));
 	ann.publish(ll(A), ll(B));
+
 	const tested = [];
 	while (node.msUntil(() => node.tests.length > 0, 2 * MINUTE) < Infinity) tested.push(node.finish());
 	expect(bob.trust).toBe("trusted");
@@ -305,6 +319,7 @@ it.for([0, DAY])("a node ends a postponement in time although the clock is set b
 it.for([0, 2])("a node draws checks from a new key's earlier results while %i checks far ahead wait", (count) => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: (p) => (p > 1e6 ? 1e5 : 10) });
 	node.random = () => 0;
+
 	const hunter = node.trusted("hunter");
 	for (const exponent of openFrom(100_000_000, count)) hunter.publish(prp(exponent));
 	node.author("liar").publish(ll(A, WRONG), ll(5_009), ll(5_023), ll(5_059));
@@ -316,6 +331,7 @@ it.for([5, 30, 90])(
 	(secondsPerTest) => {
 		const node = new ScriptedNode({ from: 800_000, to: 800_000, doubleCheck: 1, secondsPerTest });
 		node.random = () => 0;
+
 		const [busy, exponent] = openFrom(800_000, 2) as [number, number];
 		const [liar, accomplice] = [node.trusted("liar"), node.trusted("accomplice")];
 		liar.publish(ll(busy));
@@ -328,6 +344,7 @@ it.for([5, 30, 90])(
 it.for([0, 256])("a node remembers a double check in a restart while %i checks far ahead wait", (count) => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1, secondsPerTest: (p) => (p > 1e6 ? 1e5 : 10) });
 	node.random = () => 0;
+
 	const hunter = node.trusted("hunter");
 	hunter.publish(...openFrom(1_000_001, count).map((exponent) => prp(exponent)), ll(OPEN[1]!));
 	hunter.publish(ll(A, WRONG));
@@ -339,6 +356,7 @@ it("a newcomer repeats only a few results of a journal's history, not 1 in 20", 
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 / 20 });
 	let draws = 0;
 	node.random = () => (++draws * 0.618_034) % 1;
+
 	const history = openFrom(10_000, 2_000);
 	const ann = node.author("ann");
 	for (let at = 0; at < history.length; at += 50) ann.sign(history.slice(at, at + 50).map((each) => ll(each)));
@@ -347,6 +365,7 @@ it("a newcomer repeats only a few results of a journal's history, not 1 in 20", 
 	ann.deliver();
 	node.pass(10 * SECOND);
 	expect(ann.status).toMatchObject({ trust: "trusted", records: 2_000 });
+
 	while (node.tests.length > 0) node.finish();
 	expect(node.core.status().checksDone).toBeLessThan(10);
 });
@@ -355,12 +374,15 @@ it("the check of an untrusted key has the kind of that key's test", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const exponents = OPEN.slice(0, 6);
 	node.trusted("ann").publish(...exponents.map((each) => ll(each)));
+
 	const newcomer = node.author("newcomer");
 	newcomer.publish(...exponents.map((each) => prp(each)));
+
 	for (let step = 0; step < 60; step++) {
 		node.pass(10 * SECOND);
 		if (node.tests.length > 0) node.finish();
 	}
+
 	expect(newcomer.trust).toBe("trusted");
 	expect(node.core.status().checksDone).toBe(3);
 });
@@ -385,7 +407,10 @@ it("a newcomer queues at most 2 double checks of old results, also of those that
 		openFrom(5_000, 500).map((exponent) => ll(exponent)),
 	);
 	node.search();
-	for (let count = 0; count < 40; count++) if (node.msUntil(() => node.tests.length > 0) < Infinity) node.finish();
+
+	for (let count = 0; count < 40; count++) {
+		if (node.msUntil(() => node.tests.length > 0) < Infinity) node.finish();
+	}
 	expect(node.core.status().checksDone).toBeLessThanOrEqual(4);
 });
 
@@ -411,6 +436,7 @@ it.each([false, true])("a check that confirms a newcomer is followed by no pause
 	ann.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
 	node.msUntil(() => node.tests.length > 0, 5 * MINUTE);
 	if (restarts) node.restart();
+
 	for (let tests = 0; tests < 15; tests++) {
 		node.pass(50 * SECOND);
 		if (node.tests.length > 0) node.finish();
@@ -423,10 +449,12 @@ it("checks that wait in the engine beyond the next round cause no pause", () => 
 	let seed = 1;
 	node.random = () => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647 / 2;
 	node.pass(SECOND);
+
 	const newcomers = times(6, (index) => node.author(`new ${index}`));
 	for (const [index, author] of newcomers.entries()) {
 		author.publish(...openFrom(500_000 + 1_000 * index, 3).map((exponent) => ll(exponent)));
 	}
+
 	for (let tests = 0; tests < 60; tests++) {
 		node.pass(5 * SECOND);
 		node.finish();
@@ -439,9 +467,11 @@ it.for([1, 0])("results from before the trust are double-checked (workers when t
 	const copied = [5_009, 5_023, 5_059];
 	for (const exponent of copied) node.learn(exponent);
 	node.restart({ workers });
+
 	const eve = node.author("eve");
 	eve.publish(...OPEN.slice(0, 50).map((exponent) => ll(exponent, WRONG)), ...copied.map((exponent) => ll(exponent)));
 	node.restart({ workers: 1 });
+
 	for (let test = 0; test < 30; test++) {
 		node.pass(10 * SECOND);
 		node.finish();

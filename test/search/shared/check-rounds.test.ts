@@ -11,7 +11,9 @@ const [EVE, BOB, TRUSTED] = [101, 102, 103];
 
 function knowledge(isDone: boolean): Knowledge {
 	const known = new Knowledge({ from: 1_000, to: 2_000 });
-	if (isDone) for (let exponent = 1_000; exponent <= 2_000; exponent++) known.setSmallResult(exponent, false);
+	if (isDone) {
+		for (let exponent = 1_000; exponent <= 2_000; exponent++) known.setSmallResult(exponent, false);
+	}
 	return known;
 }
 
@@ -61,6 +63,7 @@ describe("a round of checks", () => {
 		const checks = newChecks({ random: () => lot, activeTrustedCount: () => 4_000 });
 		const exponents = sample(checks, EVE, 1_998);
 		expect(due(checks, HOUR)).toEqual([]);
+
 		lot = 0.019;
 		expect(due(checks, HOUR + 16 * SECOND - 1)).toEqual([]);
 		expect(due(checks, HOUR + 16 * SECOND)).toEqual(exponents);
@@ -79,6 +82,7 @@ describe("a round of checks", () => {
 	it("has only the checks that its key lacks, from a sample of 6, and none of a trusted key", () => {
 		const trust = new Trust();
 		for (const exponent of [500, 501]) trust.addAgreement(EVE, OWN, exponent);
+
 		const checks = newChecks({ random: () => 0.9 }, trust);
 		sample(checks, TRUSTED, 1_100);
 		sample(checks, EVE, 1_000, 7);
@@ -117,6 +121,7 @@ it("only a claimed prime of an untrusted key that needs a test causes a pause, a
 	checks.onPrimeClaimed(EVE, 1_001);
 	checks.onPrimeClaimed(BOB, 1_002);
 	expect(due(checks, 0)).toEqual([1_000, 1_002]);
+
 	checks.onPrimeClaimed(EVE, 1_003);
 	checks.onPrimeClaimed(TRUSTED, 1_004);
 	expect(due(checks, 0)).toEqual([1_000, 1_004]);

@@ -40,6 +40,7 @@ test("results far above the search are checked only when the search approaches t
 	checks.doubleChecks.drawFromNewResult(1_000_003);
 	expect(firstDue(checks)).toEqual({ exponent: 1_000_003, reason: "double-check" });
 	expect([...checks.due(0)]).toHaveLength(1);
+
 	search.frontier = 110_000_000;
 	expect(firstDue(checks)).toEqual({ exponent: 200_000_000, reason: "double-check" });
 });
@@ -75,6 +76,7 @@ test("a list of over 4,096 exponents loses its highest 256", () => {
 	const checks = newChecks();
 	for (let exponent = 4_095; exponent >= 0; exponent--) checks.add(exponent, "double-check");
 	expect(checks.toStore).toHaveLength(4_096);
+
 	checks.add(4_096, "double-check");
 	expect(checks.doubleChecks.drawn.has(3_840)).toBe(true);
 	expect(checks.doubleChecks.drawn.has(3_841)).toBe(false);

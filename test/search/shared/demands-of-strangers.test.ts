@@ -70,14 +70,17 @@ it("a trusted finder keeps the credit after the leases of 4,400 new keys", () =>
 	const node = new ScriptedNode(NO_WORK);
 	const [finder, thief] = [node.trusted("finder"), node.author("thief")];
 	const [honest, flooders] = [node.carrier, times(8, () => node.partner())];
+
 	node.pass(2 * MINUTE);
 	thief.lease([p], 3_600);
 	finder.lease([p]);
+
 	for (let sent = 0; sent < count; sent += 50) {
 		const leases = times(50, (index) => node.author(`new ${sent + index}`).signLease([], 3_000));
 		flooders[(sent / 50) % 8]!.send("LEASE", leases);
 		node.pass(400);
 	}
+
 	honest.sendSigned(p, finder.key, { ttl: 2 });
 	node.learn(p, PRIME_RESIDUE);
 	finder.publish(ll(p, PRIME_RESIDUE), [p, "C", finder.key]);
@@ -93,6 +96,7 @@ it.each([0, 23])(
 		const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 120, searches: false });
 		const eve = node.author("eve");
 		eve.sign([[A, "A", 0]], { time: (node.now + hours * HOUR) / SECOND });
+
 		eve.deliver();
 		node.search();
 		node.jump(56 * MINUTE);
@@ -123,6 +127,7 @@ it.each([1, 10])("offers without a file by %i strangers in turn delay a double c
 		node.partner();
 		node.pass(30 * SECOND);
 	}
+
 	expect(node.tests).toEqual([A]);
 });
 
@@ -130,14 +135,17 @@ it.each([0, 256])("a restart keeps a waiting double check beside %i disputes of 
 	const node = new ScriptedNode({ from: 400_000, secondsPerTest: 32_000, doubleCheck: 1 });
 	node.pass(SECOND);
 	node.trusted("ann").publish(ll(A));
+
 	const disputed = OPEN.slice(1, 1 + count);
 	for (const half of [disputed.slice(0, 128), disputed.slice(128)]) {
 		node.author("eve").publish([3, "X"], ...half.flatMap((exponent) => offer(exponent, WRONG)));
 		node.author("mal").publish([3, "X"], ...half.map((exponent) => prp(exponent, OTHER_WRONG)));
 	}
+
 	node.pass(20 * SECOND);
 	node.restart();
 	node.pass(20 * SECOND);
+
 	const tested = times(3, () => (node.pass(SECOND), node.finish()));
 	expect(tested).toContain(A);
 });
@@ -148,6 +156,7 @@ it("false proofs of new keys are checked with pauses", { tags: "quick" }, () => 
 	const source = node.partner();
 	source.serveProofs(exponents, 1);
 	for (const exponent of exponents) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
+
 	// Each check takes half a test, and is followed by a pause.
 	let checks = 0;
 	for (let seconds = 0; seconds < 500; seconds += 50) {
@@ -171,6 +180,7 @@ it("pieces of strangers' files do not displace a larger interrupted download", (
 	node.trusted("ann").publish(...offer(A));
 	node.pass(7 * SECOND);
 	expect(node.of("store-piece")).toHaveLength(2);
+
 	node.author("eve").publish(...OPEN.slice(1, 5).flatMap((exponent) => offer(exponent, WRONG)));
 	node.pass(20 * SECOND);
 	expect(node.of("drop-proof").map(({ hash }) => hash)).not.toContain(keyOf(`file ${A}`));
@@ -182,6 +192,7 @@ it("a restart does not load the false factors that were ignored when they arrive
 	for (let index = 0; index < 10; index++) {
 		node.author(`new ${index}`).publish([1_000_001 + 16_000 * index, "K", 280_000_000, list]);
 	}
+
 	const count = (): number =>
 		times(10, (index) => node.author(`new ${index}`).status?.records ?? 0).reduce((a, b) => a + b);
 	const before = count();
@@ -194,6 +205,7 @@ it.each([1, 10])("offers without a file by %i strangers in turn delay a dispute 
 	const [ann, bob, cy] = [node.trusted("ann"), node.trusted("bob"), node.trusted("cy")];
 	ann.publish(ll(A, WRONG));
 	bob.publish(ll(A, WRONG));
+
 	for (let day = 0; day < 60; day++) {
 		if (day % 6 === 0 && day / 6 < count) node.author(`new ${day}`).publish(...offer(A, WRONG));
 		if (day === 0) cy.publish(ll(A));
@@ -211,6 +223,7 @@ it("a quick false proof does not end the pause after a slow one", () => {
 	for (const exponent of OPEN.slice(0, 2)) node.author(`new ${exponent}`).publish(...offer(exponent, WRONG, 1));
 	node.pass(MINUTE);
 	expect(node.of("check-proof")).toHaveLength(2);
+
 	for (const exponent of OPEN.slice(0, 2)) node.feed({ type: "proof-checked", exponent, verdict: { type: "false" } });
 	node.clear();
 	node.author("eve").publish(...offer(OPEN[2]!, WRONG, 1));
@@ -221,6 +234,7 @@ it("a quick false proof does not end the pause after a slow one", () => {
 it("new keys that copy two known residues leave the search three quarters of its speed", () => {
 	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 20) });
 	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
+
 	let own = 0;
 	for (let index = 0; index < 60; index++) {
 		node.author(`new ${index}`).publish(ll(OPEN[index]!), ll(5_009));
@@ -237,6 +251,7 @@ it("a node fetches the journal of a newcomer while 17 links announce journals th
 	const flooders = times(17, () => Object.assign(node.partner(), { servesBatches: false }));
 	const author = node.author("newcomer");
 	author.sign();
+
 	let count = 0;
 	for (let second = 0; second < 360; second++) {
 		for (const peer of flooders) peer.have({ heads: times(2, () => [String(count++).padStart(43, "k"), 8, "abcdef"]) });
@@ -263,6 +278,7 @@ it("a node keeps three quarters of a worker although new keys end their checks w
 	for (let index = 0; index < 45; index += 3) {
 		node.author(`key ${index}`).publish(...baits.slice(index, index + 3).map((bait) => ll(bait, WRONG)));
 	}
+
 	let ownTests = 0;
 	for (let turn = 0; turn < 40; turn++) {
 		node.pass(SECOND);
@@ -285,15 +301,18 @@ it("a node accepts the lease of a trusted key that a partner forwards among thos
 		node.carrier.send("LEASE", junk());
 		node.carrier.send("LEASE", second < 19 ? junk() : [...junk(), trusted.signLease([OPEN[0]!])]);
 	}
+
 	expect(node.shared.leases.some(({ key }) => key === trusted.key)).toBe(true);
 });
 
 it("false copies leave the search three quarters of its speed although their keys give up during the check", () => {
 	const node = new ScriptedNode({ from: 400_000, secondsPerTest: (exponent) => (exponent < 10_000 ? 0.01 : 50) });
 	node.trusted("ann").publish(...OPEN.map((exponent) => ll(exponent)));
+
 	for (let index = 0; index < 40; index++) {
 		node.author(`new ${index}`).publish(ll(OPEN[index]!, WRONG), ll(5_009), ll(5_023));
 	}
+
 	let own = 0;
 	for (let turn = 0; turn < 40; turn++) {
 		node.pass(50 * SECOND);
@@ -328,6 +347,7 @@ it("a key without results does not stay new by leasing a low block too", () => {
 		ann.lease([5_009]);
 		ann.lease([5_009, ...OPEN.slice(0, 15)], 120);
 	}
+
 	node.search();
 	expect(node.tests).toHaveLength(1);
 });
@@ -337,6 +357,7 @@ it("new keys with true residues below the range leave the search three quarters 
 	for (let index = 0; index < 60; index += 3) {
 		node.author(`new ${index}`).publish(...OPEN.slice(index, index + 3).map((p) => ll(p)));
 	}
+
 	let own = 0;
 	for (let turn = 0; turn < 60; turn++) {
 		node.pass(20 * SECOND);
@@ -357,6 +378,7 @@ it("a factor of a key that is rejected at once does not let new keys postpone an
 		node.search();
 		node.pass(5 * MINUTE);
 	}
+
 	expect(node.tests).toEqual([p]);
 });
 
@@ -365,6 +387,7 @@ it("a node runs its own test after four double checks, even if a stranger provok
 	node.pass(SECOND);
 	node.trusted("ann").publish(...OPEN.slice(0, 40).map((p) => ll(p)));
 	node.finish();
+
 	const tested = openFrom(6_000, 20).map((bait) => {
 		node.author(`new ${bait}`).publish(ll(bait, PRIME_RESIDUE));
 		node.pass(20 * SECOND);

@@ -43,9 +43,11 @@ describe("a dispute between two trusted keys", () => {
 		const { node, ann, eve } = dispute({ working: AFTER });
 		expect(node.events("disputed")).toEqual([{ exponent: A }]);
 		expect(node.core.isResolved(A)).toBe(false);
+
 		node.pass(SECOND);
 		expect([...node.running.values()]).toEqual([{ type: "test", exponent: A, kind: "LL" }]);
 		expect(node.core.isCheck(A)).toBe(true);
+
 		node.pass(2 * SECOND);
 		node.finish(A);
 		expect(ann.trust).toBe("trusted");
@@ -82,6 +84,7 @@ describe("a dispute between two trusted keys", () => {
 		node.author("bob").publish(ll(A));
 		expect(storedDisputes(node)).toEqual([[A, "two-trusted"]]);
 		expect(node.tests).toEqual([]);
+
 		node.trusted("dan").publish(ll(A));
 		expect(storedDisputes(node)).toEqual([[A, "many-trusted"]]);
 		expect(node.tests).toEqual([A]);
@@ -155,11 +158,13 @@ describe("a node that has a result of its own", () => {
 		const node = new ScriptedNode({ from: A, to: A });
 		node.pass(0);
 		node.finish(A);
+
 		const [eve, mal, bob, dan] = ["eve", "mal", "bob", "dan"].map((name) => node.trusted(name));
 		eve!.publish(prp(A, WRONG));
 		mal!.publish(prp(A, "00000000BAADF00D"));
 		expect(kindsTested(node)).toEqual(["PRP", "PRP"]);
 		expect(node.core.isResolved(A)).toBe(true);
+
 		node.restart();
 		bob!.publish(prp(A, "000000000BADCAFE"));
 		dan!.publish(ll(A, WRONG));
@@ -173,12 +178,14 @@ describe("a node that has a result of its own", () => {
 		(ms) => {
 			const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1 });
 			node.pass(0);
+
 			const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
 			node.finish(A);
 			node.pass(ms);
 			eve.publish(ll(A, WRONG));
 			ann.publish(ll(A));
 			expect(eve.trust).toBe("trusted");
+
 			node.finish(A);
 			expect(eve.trust).toBe("rejected");
 		},
@@ -191,6 +198,7 @@ describe("a node that has a result of its own", () => {
 		node.author("bob").publish(ll(A));
 		ann!.publish(prp(A));
 		mal!.publish(prp(A, WRONG));
+
 		node.search();
 		node.msUntil(() => node.running.has(A), 10 * MINUTE);
 		eve!.publish(ll(A, WRONG));
@@ -208,6 +216,7 @@ describe("a dispute with an untrusted key", () => {
 		node.msUntil(() => node.running.has(A));
 		node.finish(A);
 		expect(node.author("eve").trust).toBe("rejected");
+
 		node.author("mal").publish(ll(B, WRONG));
 		expect(node.msUntil(() => node.running.has(B), 3 * MINUTE)).toBeCloseTo(120 * SECOND, -3.3);
 	});
@@ -219,6 +228,7 @@ describe("a dispute with an untrusted key", () => {
 		node.author("mal").publish(ll(A, WRONG));
 		expect(storedDisputes(node)).toEqual([[A, "untrusted"]]);
 		expect(node.events("disputed")).toHaveLength(1);
+
 		node.trusted("bob").publish(ll(A, WRONG));
 		expect(storedDisputes(node)).toEqual([[A, "two-trusted"]]);
 		expect(node.events("disputed")).toHaveLength(2);
@@ -228,12 +238,14 @@ describe("a dispute with an untrusted key", () => {
 		const node = new ScriptedNode(NO_WORK);
 		node.learn(A);
 		node.author("eve").publish(ll(A, WRONG));
+
 		node.expectFrom(node.now + 2 * MINUTE, () => node.running.has(A));
 		node.restart();
 		node.pass(0);
 		node.finish(A);
 		expect(node.author("eve").trust).toBe("rejected");
 		expect(node.published).toHaveLength(1);
+
 		node.author("mal").publish(ll(A, WRONG));
 		expect(storedDisputes(node)).toEqual([]);
 		expect(node.author("mal").trust).toBe("rejected");
@@ -269,6 +281,7 @@ describe("a dispute with an untrusted key", () => {
 it("a test ends when the rejection of a key resolves its disputed exponent", () => {
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 50, searches: false });
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
+
 	// One of these is responsible for the dispute, so this node runs no check.
 	for (const other of times(8, (index) => node.trusted(`other ${index}`))) other.lease([OPEN[50]!], 3_600);
 	ann.publish(ll(A));
@@ -276,6 +289,7 @@ it("a test ends when the rejection of a key resolves its disputed exponent", () 
 	node.search();
 	expect(node.tests).toEqual([A]);
 	expect(node.core.isCheck(A)).toBe(false);
+
 	bob.publish(LIE);
 	node.pass(5 * SECOND);
 	expect(node.core.isResolved(A)).toBe(true);
@@ -298,6 +312,7 @@ it("a waiting dispute far above a new range does not block the others", () => {
 	node.pass(0);
 	node.author("ann").publish(ll(A));
 	node.author("bob").publish(ll(A, WRONG));
+
 	node.pass(2 * SECOND);
 	node.restart({ from: 20_000, to: 20_000, workers: 2 });
 	node.trusted("dan").publish(ll(low));
@@ -322,6 +337,7 @@ it("the repetition of an own long test ends when the untrusted key that disputed
 	node.author("eve").publish(ll(A, WRONG));
 	node.jump(5 * HOUR);
 	expect(node.tests).toEqual([A]);
+
 	node.author("eve").publish(LIE);
 	node.pass(MINUTE);
 	expect(node.author("eve").trust).toBe("rejected");
@@ -331,9 +347,11 @@ it("the repetition of an own long test ends when the untrusted key that disputed
 it("disputes between untrusted keys do not make a restart lose a double check", () => {
 	const node = new ScriptedNode({ from: A, doubleCheck: 1 });
 	node.pass(0);
+
 	for (const [name, res64] of Object.entries({ eve: WRONG, mal: "00000000BAADF00D" })) {
 		node.author(name).publish(...openFrom(20_000, 300).map((exponent) => ll(exponent, res64)));
 	}
+
 	node.trusted("ann").publish(ll(OPEN[300]!));
 	node.pass(3 * MINUTE);
 	expect(node.database.state.agenda!.checks).toContainEqual({ exponent: OPEN[300], reason: "double-check" });
@@ -345,6 +363,7 @@ it("a node finishes the long check of a dispute between others although one of t
 	node.author("liar").publish(prp(A, WRONG));
 	node.pass(2 * SECOND);
 	expect(node.tests).toEqual([A]);
+
 	node.author("liar").publish(LIE);
 	expect(node.author("liar").trust).toBe("rejected");
 	expect(node.tests).toEqual([A]);
@@ -357,6 +376,7 @@ it("a node starts no long test for a dispute that has ended while its proof was 
 	node.pass(2 * SECOND);
 	node.author("liar").publish(LIE);
 	expect(node.tests).toEqual([]);
+
 	node.pass(3 * HOUR);
 	expect(node.tests).toEqual([]);
 });
@@ -369,6 +389,7 @@ it("untrusted keys cannot cancel a nearly finished test of an exponent that is s
 	node.pass(2 * SECOND);
 	if (!node.tests.includes(A)) node.finish();
 	expect(node.tests).toEqual([A]);
+
 	node.progress.set(A, 0.99);
 	node.pass(2 * SECOND);
 	node.author("eve").publish(LIE);
@@ -380,6 +401,7 @@ it("a waiting dispute between trusted keys does not hold up one with an untruste
 	const node = new ScriptedNode({ ...NO_WORK, workers: 4, searches: false });
 	node.trusted("ann").publish(ll(A), ll(B));
 	node.trusted("bob").publish(ll(A, WRONG));
+
 	node.pass(2 * SECOND);
 	node.author("eve").publish(ll(B, WRONG));
 	node.pass(2 * SECOND);
@@ -416,6 +438,7 @@ describe("the pause after the test of a dispute", () => {
 		eve.publish(ll(A, WRONG));
 		node.pass(SECOND);
 		expect(node.tests).toEqual([A]);
+
 		return node;
 	}
 
@@ -450,6 +473,7 @@ it("a restart keeps a dispute while 256 disputes far ahead wait", { tags: "long"
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
 	node.author("x").publish(...far.map((each) => ll(each)));
 	node.author("y").publish(...far.map((each) => ll(each, WRONG)));
+
 	node.learn(OPEN[0]!, WRONG);
 	node.author("honest").publish(ll(OPEN[0]!));
 	node.restart();
@@ -466,16 +490,19 @@ it("4,100 disputes among strangers do not end one among trusted keys", { tags: "
 		node.author("x").publish(...low.slice(at, at + 500).map((each) => ll(each)));
 		node.author("y").publish(...low.slice(at, at + 500).map((each) => ll(each, WRONG)));
 	}
+
 	bob!.publish(ll(OPEN[0]!, WRONG));
 	eve!.publish(ll(OPEN[0]!, WRONG));
 	ann!.publish(ll(OPEN[0]!));
 	node.author("y").publish([4_099, "X"], ...openFrom(5_100, 300).map((each) => ll(each, WRONG)));
 	node.author("x").publish(...openFrom(5_100, 300).map((each) => ll(each)));
 	node.author("y").publish(LIE);
+
 	for (let step = 0; step < 60; step++) {
 		node.pass(10 * SECOND);
 		if (node.tests.length > 0) node.finish();
 	}
+
 	expect(bob!.trust).toBe("rejected");
 	expect(eve!.trust).toBe("rejected");
 });
@@ -484,6 +511,7 @@ it("a key is rejected once its only ally is, without a second test", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
 	bob!.publish(ll(OPEN[0]!, WRONG));
+
 	eve!.publish(ll(OPEN[0]!, WRONG));
 	ann!.publish(ll(OPEN[0]!));
 	node.pass(SECOND);
@@ -502,6 +530,7 @@ it.for([false, true])(
 		node.author("x").publish(ll(exponent, WRONG));
 		node.pass(10 * SECOND);
 		node.author("y").publish(ll(other));
+
 		node.pass(10 * MINUTE);
 		node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
 		node.restart({ isCrash });
@@ -515,6 +544,7 @@ it("a disagreement becomes a dispute when the factor that covered it no longer c
 	const node = new ScriptedNode(NO_WORK);
 	const [exponent] = FACTORABLE as [number];
 	node.author("x").publish(factor(exponent));
+
 	node.trusted("eve").publish(ll(exponent, WRONG));
 	node.author("honest").publish(ll(exponent));
 	node.author("x").publish(LIE);

@@ -14,6 +14,7 @@ test("every fifth test is the node's own, however many double checks are waiting
 test("a claimed prime is still tested if the node's own test of it is cancelled meanwhile", () => {
 	const node = new ScriptedNode({ from: 216_091, to: 216_091, workers: 2 });
 	node.pass(SECOND);
+
 	const finder = node.author("finder");
 	finder.publish(ll(216_091));
 	node.pass(SECOND);
@@ -29,6 +30,7 @@ test("a prime that the node finds together with its own mistake is shown under i
 	node.pass(SECOND);
 	node.finish(216_091);
 	expect(node.core.needsNewKey).toBe(true);
+
 	node.restart();
 	expect(node.core.status().largest.exponent).toBe(216_091);
 });

@@ -11,6 +11,7 @@ function offer(exponent: number, res64?: string): JournalRecord[] {
 it("a residue postpones a test only once, even on a machine that is off every night", () => {
 	const node = new ScriptedNode({ from: OPEN[0], to: OPEN[0], secondsPerTest: 3_600, searches: false });
 	node.author("eve").publish(...offer(OPEN[0], WRONG));
+
 	const testsAfter = (afterMs: number): number[] => {
 		node.restart({ afterMs, searches: true });
 		node.jump(HOUR);
@@ -24,6 +25,7 @@ it("a residue postpones a test only once, even on a machine that is off every ni
 it("offers without a file do not hold up the check of a trusted key's prime", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent < 100_000 ? 1 : 32_000) });
 	node.partner().serveProofs([216_091]);
+
 	const ann = node.trusted("ann");
 	node.author("eve").publish(...openFrom(6_000, 50).flatMap((exponent) => offer(exponent)));
 	node.pass(10 * SECOND);
@@ -46,6 +48,7 @@ it("an untrusted key's file that the engine cannot read causes no test", () => {
 	node.author("eve").publish(...offer(OPEN[0], WRONG));
 	node.pass(20 * SECOND);
 	expect(node.of("check-proof")).toHaveLength(1);
+
 	node.feed({ type: "proof-checked", exponent: OPEN[0], verdict: { type: "failed" } });
 	node.pass(20 * SECOND);
 	expect(node.tests).toEqual([]);
@@ -57,6 +60,7 @@ it("the work of a tick grows only linearly with the number of offers", () => {
 	const node = new ScriptedNode({ from: 10_000_000, to: 10_000_000, secondsPerTest });
 	const eve = node.author("eve");
 	for (const from of [5_000, 10_000_000]) eve.sign(openFrom(from, 100).flatMap((exponent) => offer(exponent)));
+
 	eve.deliver();
 	node.pass(10 * SECOND);
 	estimates = 0;

@@ -59,6 +59,7 @@ beforeEach(() => {
 		shareDone: () => 0,
 		isFactor: () => false,
 	});
+
 	feed({ type: "start", restored: EMPTY_DATABASE });
 	feed({ type: "restored-records", records: { rows: new Uint32Array(0), finders: [] } });
 	feed({ type: "loaded" });
@@ -129,12 +130,14 @@ it("an untrusted finder is named beside the trusted keys that had leased the exp
 it("a node that leased the same exponent names the finder, not itself", () => {
 	feed({ type: "search" });
 	const [own] = search.scheduler.own.blocks;
+
 	// The node does not give up a block to a key with a lower weight.
 	const finder = Array.from({ length: 20 }, (_, key) => `finder ${key}`).find(
 		(key) => weight(fnv1a(key), own!) < weight(fnv1a("own"), own!),
 	)!;
 	lease(finder, own!);
 	expect(search.scheduler.own.has(own!)).toBe(true);
+
 	search.finders.onPrimeClaimed(now, own!);
 	expect(scoreOf(finder, own!)).toBeGreaterThan(0);
 	expect(scoreOf("own", own!)).toBe(0);
@@ -145,9 +148,11 @@ it("a node keeps the credit for a find that it made alone, unless a trusted key 
 	search.finders.onPrimeProved(BLOCK, true);
 	connectPartner();
 	lease("another", 2 * BLOCK);
+
 	const { number } = search.journals.table.find("another")!;
 	search.finders.addStatement(number, { exponent: BLOCK, keys: ["another"] });
 	expect(scoreOf("own", BLOCK)).toBeGreaterThan(scoreOf("another", BLOCK));
+
 	// Both found it: all nodes that trust both credit the lower id.
 	search.evidence.review.restoreTrust([number], []);
 	expect(scoreOf("own", BLOCK)).toBe(scoreOf("another", BLOCK));
@@ -160,6 +165,7 @@ it("a new node relies on the leases that it received until other journals say wh
 	advance(5);
 	search.finders.onPrimeClaimed(now, BLOCK);
 	expect(scoreOf("finder", BLOCK)).toBeGreaterThan(0);
+
 	lease("witness", 2 * BLOCK);
 	const { number } = search.journals.table.find("witness")!;
 	search.evidence.review.restoreTrust([number], []);

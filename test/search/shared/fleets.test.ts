@@ -60,6 +60,7 @@ it("a member respects the reservations of more members than it would of untruste
 		(exponent) => blockOf(exponent).start,
 	);
 	expect(blocks.size).toBeGreaterThan(1_024);
+
 	const reservations = [...blocks.values()].map(([exponent]) => reservationToWire(exponent!, 0.1));
 	const node = nodeWith(reservations, { ...range, workers: 0 });
 	node.restart({ workers: 1 });

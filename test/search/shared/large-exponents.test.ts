@@ -24,6 +24,7 @@ describe("a large record", () => {
 		node.finish(LARGE, { kind: "PRP", res64: RES64 });
 		node.restart({ from: 300_000, to: null, secondsPerTest: 10 });
 		node.pass(MINUTE);
+
 		const small = node.finish();
 		node.pass(MINUTE);
 		expect(node.published).toEqual([
@@ -77,6 +78,7 @@ describe("a large lease", () => {
 		const node = new ScriptedNode(ONLY_LARGE);
 		const older = times(30, () => node.partner());
 		const current = times(6, () => node.partner(CURRENT));
+
 		node.pass(SECOND);
 		older.push(node.partner(), node.partner({ largest: "any" }));
 		current.push(node.partner(CURRENT));
@@ -107,6 +109,7 @@ describe("a large lease", () => {
 		node.restart({ from: 300_000, to: null, workers: 2, testsAtOnce: 2, loadsLate: true });
 		node.feed({ type: "files-found", saves: [{ exponent: LARGE, done: 0.5 }], downloads: [] });
 		node.load();
+
 		const older = node.partner();
 		node.pass(MINUTE);
 		expect(node.tests).toEqual([LARGE, expect.any(Number)]);

@@ -21,12 +21,15 @@ describe("the lease of another key", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [sender, receiver] = [node.partner(), node.partner()];
 		const [first, second] = ["ann", "bob"].map((name) => node.author(name).signLease([OPEN[0]!]));
+
 		// The timers of the search are at least 250 ms apart.
 		node.pass(1_350);
 		sender.send("LEASE", [first]);
 		expect(node.msUntil(() => leasesAt(receiver).length > 0)).toBe(400);
+
 		sender.send("LEASE", [first, second]);
 		expect(node.msUntil(() => leasesAt(receiver).length > 1)).toBe(1_000);
+
 		node.pass(3 * SECOND);
 		expect(leasesAt(receiver)).toEqual([first, second]);
 		expect(leasesAt(sender)).toEqual([]);
@@ -45,6 +48,7 @@ describe("the lease of another key", () => {
 	it("does not replace a newer one whose signature was checked first", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [, receiver] = [node.partner(), node.partner()];
+
 		node.delayed.add("verify-leases");
 		for (const exponent of [300_000, 300_008]) node.author("ann").lease([exponent]);
 		node.release({ isReversed: true });
@@ -65,6 +69,7 @@ describe("the lease of another key", () => {
 		const eve = node.author("eve");
 		eve.lease([OPEN[0]!]);
 		node.delayed.add("verify-leases");
+
 		eve.lease([OPEN[1]!]);
 		eve.publish(LIE);
 		node.release();
@@ -78,6 +83,7 @@ describe("the lease of another key", () => {
 		const lease = node.author("ann").signLease([300_007], 90);
 		node.carrier.send("LEASE", [lease]);
 		expect(node.shared.leases).toMatchObject([{ key: lease.key, blocks: [300_000], until: node.now + 90 * SECOND }]);
+
 		node.expectFrom(node.now + 90 * SECOND, () => node.shared.leases.length === 0);
 		node.carrier.send("LEASE", [lease]);
 		expect(node.shared.leases).toEqual([]);
@@ -94,6 +100,7 @@ describe("a new partner", () => {
 		const node = new ScriptedNode();
 		node.pass(0);
 		for (let index = 1; index < count; index++) node.author(`key ${index}`).lease([400_000 + 8 * index]);
+
 		const partner = node.partner({ leases: known });
 		partner.have();
 		expect(leasesAt(partner)).toHaveLength(sent);
@@ -108,11 +115,14 @@ describe("a new partner", () => {
 		node.author("ann").lease([OPEN[0]!]);
 		node.pass(10 * SECOND - 1);
 		expect(reported()).toBe(0);
+
 		node.pass(1);
 		expect(reported()).toBe(1);
+
 		node.jump(0);
 		node.jump(10 * SECOND);
 		expect(reported()).toBe(1);
+
 		node.jump(10 * SECOND + 1);
 		expect(reported()).toBe(0);
 	});
@@ -155,8 +165,10 @@ describe("signature checks", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.partner();
 		expect(flood(node, peer, 1_001)).toBe(1_000);
+
 		answer(node);
 		expect(flood(node, peer, 64, keyOf("second"))).toBe(24);
+
 		node.now += SECOND;
 		expect(flood(node, peer, 64, keyOf("third"))).toBe(30);
 	});
@@ -170,6 +182,7 @@ describe("signature checks", () => {
 			return count;
 		});
 		expect([...counts, flood(node, node.partner(), 1, key)]).toEqual([700, 700, 648, 1]);
+
 		node.now += SECOND;
 		expect(flood(node, node.partner(), 192)).toBe(150);
 	});
@@ -179,6 +192,7 @@ it("two copies of a lease that are verified at the same time count once", () => 
 	const node = new ScriptedNode({ workers: 0 });
 	const [first, second] = [node.partner(), node.partner()];
 	const lease = node.author("ann").signLease([OPEN[0]!]);
+
 	node.delayed.add("verify-leases");
 	for (const peer of [first, second]) peer.send("LEASE", [lease]);
 	node.release();
@@ -193,8 +207,10 @@ it("a node that runs a long check does not send new partners its expired lease",
 	ann.publish(prp(OPEN[100]!));
 	node.finish();
 	expect(node.tests).toEqual([OPEN[100]]);
+
 	node.pass(100 * SECOND);
 	expect(node.blocks).toEqual([]);
+
 	const leases = node.partner().got("LEASE");
 	expect(leases.flatMap(({ data }) => data.flatMap(({ cells }) => cells))).toEqual([]);
 });

@@ -21,6 +21,7 @@ describe("leases", () => {
 		leases.add(0, 1, signed(1, [0, 8]));
 		leases.add(0, 2, signed(1, [0]));
 		leases.add(0, 1, signed(2, [0]));
+
 		expect(leases.holders(0)).toEqual([1, 2]);
 		expect(leases.blockCount).toBe(1);
 		expect(leases.latestOf(1)).toEqual(signed(2, [0]));
@@ -82,18 +83,22 @@ describe("leases", () => {
 			property(array(lease, { maxLength: 40 }), (received) => {
 				const leases = new Leases(() => 1);
 				const latest = new Map<number, { number: number; cells: number[]; until: number }>();
+
 				let now = 0;
 				for (const { key, number, cells, seconds, elapsedMs } of received) {
 					now += elapsedMs;
 					leases.expire(now);
+
 					const isNew = number > (latest.get(key)?.number ?? 0);
 					expect(leases.add(now, key, { key: "", number, cells, seconds, sig: "" })).toBe(isNew);
+
 					if (isNew) latest.set(key, { number, cells, until: now + seconds * 1_000 });
 					const live = [...latest].filter(([, { until }]) => until > now);
 					for (let block = 0; block < BLOCKS; block++) {
 						const holders = live.filter((each) => each[1].cells.includes(block)).map(([holder]) => holder);
 						expect(new Set(leases.holders(block))).toEqual(new Set(holders));
 					}
+
 					const working = live.filter((each) => each[1].cells.length > 0).map(([worker]) => worker);
 					expect(leases.active).toEqual(new Set(working));
 				}

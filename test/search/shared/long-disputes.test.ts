@@ -20,6 +20,7 @@ function disputeOfAnotherNode(options: Options = NO_WORK): ScriptedNode {
 	node.trusted("eve").publish(ll(A, WRONG));
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	return node;
 }
 
@@ -38,6 +39,7 @@ it("a dispute is left to the node that has reserved it, even while that node is 
 	node.search();
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	node.jump(8 * HOUR);
 	node.pass(2 * MINUTE);
 	expect(node.shared.reservations.map(({ key }) => key)).toContain(keyOf(BEFORE));
@@ -58,6 +60,7 @@ it("the pause after the test of one dispute does not delay the proof that decide
 	node.author("stranger").publish(ll(B, WRONG));
 	node.pass(2 * SECOND);
 	expect(node.tests).toEqual([B]);
+
 	node.author("ann").publish(prp(A), proof(A));
 	node.trusted("bob").publish(checked(A));
 	node.trusted("cat").publish(prp(A, WRONG));
@@ -76,10 +79,12 @@ it("a run without workers leaves no double checks for a later run", () => {
 it("the double check of a rejected key does not start while another key has reserved the exponent", () => {
 	const node = new ScriptedNode({ from: A, to: 310_000, ...MONTH, doubleCheck: 1 });
 	node.pass(SECOND);
+
 	const eve = node.trusted("eve");
 	eve.publish(ll(A));
 	eve.fork();
 	expect(node.core.isResolved(A)).toBe(false);
+
 	node.trusted("ann").publish([A, "A", 500_000]);
 	node.finish();
 	node.pass(5 * SECOND);
@@ -90,12 +95,14 @@ it("a nearly finished test of a disputed exponent is kept if the node still has 
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 50, searches: false });
 	const [ann, eve, dan] = ["ann", "eve", "dan"].map((name) => node.trusted(name));
 	node.trusted(BEFORE).lease([400_000], 3_600);
+
 	ann!.publish(ll(A));
 	eve!.publish(ll(A, WRONG));
 	node.random = () => 0;
 	node.search();
 	expect(node.tests).toEqual([A]);
 	expect(node.core.isCheck(A)).toBe(false);
+
 	node.progress.set(A, 0.95);
 	node.pass(2 * SECOND);
 	dan!.publish(ll(A));
@@ -112,6 +119,7 @@ it("the proof of a dispute far above a new range is not checked", () => {
 	node.author("eve").publish(prp(A, WRONG));
 	node.pass(2 * SECOND);
 	node.restart({ from: 20_000, to: 20_000 });
+
 	const peer = node.partner();
 	node.pass(MINUTE);
 	expect(peer.got("PIECE").length).toBe(0);
@@ -121,6 +129,7 @@ it("the pause after a finished dispute stays when the test of an earlier one is 
 	const node = new ScriptedNode({ ...NO_WORK, workers: 2, secondsPerTest: 1_000 });
 	node.trusted("ann").publish(ll(A), ll(B), ll(C));
 	node.trusted("bob").publish(ll(A, WRONG));
+
 	node.author("eve").publish(ll(B, WRONG));
 	node.pass(2 * SECOND);
 	node.finish(B);
@@ -136,6 +145,7 @@ it("a node does not take over a dispute because its first partner connects 10 s 
 	node.trusted("eve").publish(ll(A, WRONG));
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	node.restart();
 	node.pass(10 * SECOND);
 	node.author(BEFORE).lease([400_000], 3_600);
@@ -152,6 +162,7 @@ it("a dispute with an untrusted key is left to the node that tests it, even whil
 	node.search();
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	node.jump(8 * HOUR);
 	node.pass(2 * MINUTE);
 	expect(node.tests).toEqual([]);
@@ -162,6 +173,7 @@ it("a node does not test a disputed exponent again because a crash left the last
 	node.learn(A);
 	node.trusted(BEFORE).lease([400_000], 3_600);
 	node.trusted("eve").publish(ll(A, WRONG));
+
 	node.pass(10 * SECOND);
 	node.restart({ loadsLate: true });
 	node.feed({ type: "files-found", saves: [{ exponent: A, done: 1 }], downloads: [] });
@@ -184,11 +196,13 @@ it.for([false, true])("a dispute below the range is left to a node that is off (
 	node.trusted(BEFORE).lease([500_000], 3_600);
 	if (isFirst) node.author(BEFORE).publish([A, "A", 900_000]);
 	expect(node.shared.reservations).toEqual([]);
+
 	node.trusted("ann").publish(ll(A));
 	node.trusted("eve").publish(ll(A, WRONG));
 	if (!isFirst) node.author(BEFORE).publish([A, "A", 900_000]);
 	node.pass(10 * SECOND);
 	expect(node.tests).toEqual([]);
+
 	node.jump(8 * HOUR);
 	node.pass(2 * MINUTE);
 	expect(node.tests).toEqual([]);
@@ -199,6 +213,7 @@ it("a dispute among trusted keys comes before that of a stranger which is still 
 	node.trusted("ann").publish(ll(A), ll(B));
 	node.trusted("bob").publish(ll(B));
 	node.pass(10 * SECOND);
+
 	node.author("stranger").publish(ll(A, WRONG));
 	node.pass(10 * SECOND);
 	node.trusted("eve").publish(ll(B, WRONG));
@@ -213,6 +228,7 @@ it("a dispute whose test keeps failing does not hold up the other disputes", () 
 	node.author("eve").publish(ll(A, WRONG));
 	node.pass(2 * SECOND);
 	node.author("mal").publish(ll(B, WRONG));
+
 	for (let round = 0; round < 1_000 && !node.tests.includes(B); round++) {
 		if (node.tests.includes(A)) node.fail(A);
 		node.jump(MINUTE);
@@ -226,6 +242,7 @@ it("a node does not repeat its own long test of a dispute that another node has 
 	node.pass(SECOND);
 	node.finish(A);
 	node.pass(10 * SECOND);
+
 	bob.lease([400_000], 3_600);
 	ann.publish(ll(A, WRONG));
 	node.pass(2 * SECOND);
@@ -238,6 +255,7 @@ it("a disputed exponent whose proof is being checked is not tested as well", () 
 	const node = new ScriptedNode({ from: A, to: A, searches: false, secondsPerTest: (p) => (p < 10_000 ? 1 : 3_600) });
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	node.carrier.serveProofs([A]);
+
 	ann.publish(prp(A), proof(A));
 	bob.publish(prp(A, WRONG));
 	node.search();
@@ -249,12 +267,14 @@ it("a disputed exponent whose proof is being checked is not tested as well", () 
 it("two nodes that disagree test again at once, even if they trust a key that has left long ago", () => {
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: (p) => (p < 10_000 ? 1 : DAY / SECOND) });
 	node.trusted("gone");
+
 	const ann = node.trusted("ann");
 	node.pass(SECOND);
 	node.jump(DAY);
 	node.finish(A);
 	node.pass(2 * MINUTE);
 	ann.publish(ll(A, WRONG));
+
 	let hours = 0;
 	for (; node.tests.length === 0 && hours < 200; hours++) {
 		node.pass(5 * SECOND);
@@ -270,12 +290,14 @@ it("missing proofs of new keys do not keep a trusted key's proof from deciding a
 	bob.publish(checked(A));
 	ann.publish(prp(A), proof(A));
 	node.jump(30 * MINUTE);
+
 	const offer = (name: string): void =>
 		node.author(name).publish(prp(A, WRONG), [A, "P", 5, proofBytes(A), keyOf(name)]);
 	offer("first");
 	cat.publish(prp(A, WRONG));
 	node.pass(SECOND);
 	node.author("first").fork();
+
 	for (let round = 0; round < 40; round++) {
 		offer(`new ${round}`);
 		node.pass(3 * SECOND);
@@ -293,6 +315,7 @@ it("a node whose peers have left decides a dispute by a test, although a proof w
 	});
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	ann.publish(prp(exponent), proof(exponent));
+
 	bob.publish(prp(exponent, WRONG));
 	node.carrier.close();
 	node.search();
@@ -309,6 +332,7 @@ it("a node does not repeat its disputed long test because it knows no leases rig
 	ann.publish(ll(A, WRONG));
 	node.pass(3 * MINUTE);
 	expect(node.tests, "before the restart").toEqual([]);
+
 	node.restart();
 	node.pass(SECOND);
 	bob.lease([400_000], 3_600);
@@ -319,6 +343,7 @@ it("a node does not repeat its disputed long test because it knows no leases rig
 it("an earlier suspension does not make a dispute time out at a restart", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent > 216_091 ? 3_600 : 1) });
 	node.clockLagMs = DAY;
+
 	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));
 	ann!.publish(ll(OPEN[0]!));
 	eve!.publish([OPEN[0]!, "A", 0]);
@@ -327,6 +352,7 @@ it("an earlier suspension does not make a dispute time out at a restart", () => 
 	eve!.publish([OPEN[0]!, "A", 1_000]);
 	node.pass(3 * MINUTE);
 	expect(node.tests).toEqual([]);
+
 	node.feed({ type: "stop" });
 	node.clockLagMs = 0;
 	node.restart({ isCrash: true, afterMs: DAY });
@@ -343,6 +369,7 @@ it.for([-HOUR, HOUR])("a step of the clock by %i ms does not make a dispute time
 	eve!.publish([A, "A", 1_000]);
 	node.pass(MINUTE);
 	expect(node.tests, "at first").toEqual([]);
+
 	node.clockLagMs += stepMs;
 	node.pass(5 * SECOND);
 	expect(node.tests).toEqual([]);

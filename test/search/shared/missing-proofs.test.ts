@@ -47,8 +47,10 @@ function offerAll(author: Author, exponents: readonly number[]): void {
 it("a trusted key cannot avoid a double check by offering its missing proof again", () => {
 	const node = new ScriptedNode({ from: 400_000, doubleCheck: 1, secondsPerTest: testsOf(600) });
 	serve(node, []);
+
 	const ann = node.trusted("ann");
 	ann.publish(...offer(PRIME, WRONG));
+
 	for (let test = 0; test < 40 && !node.tests.includes(PRIME); test++) {
 		node.pass(10 * MINUTE);
 		ann.publish(proof(PRIME));
@@ -63,6 +65,7 @@ it.for([false, true])(
 		const node = new ScriptedNode({ from: 400_000, doubleCheck: 1, secondsPerTest: testsOf(600) });
 		serve(node, []);
 		node.trusted("ann").publish(prp(PRIME, WRONG));
+
 		for (let test = 0; test < 40 && !node.tests.includes(PRIME); test++) {
 			if (test % 5 === 0) {
 				node.author(`eve ${test}`).publish(...offer(PRIME, WRONG));
@@ -80,10 +83,12 @@ it.for([false, true])(
 it("the check of a proof counts although further offers have arrived meanwhile", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
 	serve(node, [OPEN[0]!]);
+
 	const ann = node.author("ann");
 	ann.publish(...offer(OPEN[0]!));
 	node.pass(10 * SECOND);
 	expect(node.of("check-proof")).toHaveLength(1);
+
 	offerAll(ann, openFrom(310_000, 1_024));
 	node.feed({ type: "proof-checked", exponent: OPEN[0]!, verdict: { type: "holds", res64: prpResidueOf(OPEN[0]!) } });
 	expect(node.events("proof-verified")).toHaveLength(1);
@@ -93,8 +98,10 @@ it("an untrusted key cannot make the engine check any number of proofs at once",
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
 	const exponents = openFrom(300_000, 1_030);
 	serve(node, exponents);
+
 	const eve = node.author("eve");
 	offerAll(eve, exponents.slice(0, 1_024));
+
 	for (const exponent of exponents.slice(1_024)) {
 		node.pass(10 * SECOND);
 		eve.publish(...offer(exponent, WRONG));
@@ -115,6 +122,7 @@ it("one key's offers without a file do not hold up the check of a newcomer's pri
 it("the proof of a prime does not wait for the turns of another offer of its exponent", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
 	serve(node, [PRIME]);
+
 	// One of them is responsible for the dispute.
 	for (const index of times(8, (each) => each)) node.trusted(`worker ${index}`).lease([OPEN[index]!], 3_600);
 	node.author("eve").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(0)]);
@@ -127,9 +135,11 @@ it("the proof of a prime does not wait for the turns of another offer of its exp
 it("a proof whose download advances with each attempt does not count as lost", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(600) });
 	serve(node, []);
+
 	const ann = node.author("ann");
 	ann.sign(offer(OPEN[0]!), { time: Math.floor((node.now - DAY) / 1_000) });
 	ann.deliver();
+
 	for (let attempt = 0; attempt < 6; attempt++) {
 		const source = serve(node, [OPEN[0]!], 2);
 		node.pass(10 * SECOND);
@@ -150,6 +160,7 @@ it("a key whose files never arrive in full cannot make the node sign a batch eve
 		}
 	};
 	offerAll(node.author("eve"), OPEN.slice(0, 100));
+
 	for (let second = 0; second < 600; second++) {
 		node.pass(SECOND);
 		if (second % 2 === 0) {
@@ -172,6 +183,7 @@ it.for([false, true])(
 		};
 		node.trusted("bob").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(0)]);
 		node.author("ann").publish(prp(PRIME), proof(PRIME));
+
 		node.pass(MINUTE);
 		if (isOffered) node.author("eve").publish(prp(PRIME, WRONG), [PRIME, "P", 5, proofBytes(PRIME), proofHash(1)]);
 		node.author("eve").publish(LIE);
@@ -188,6 +200,7 @@ it("a quick offer does not start the long check of another proof far ahead of th
 	node.author("eve").publish(prp(far, WRONG), proof(far, 5));
 	node.pass(MINUTE);
 	expect(node.of("check-proof")).toEqual([]);
+
 	node.author("mallory").publish(prp(far, "00000000DEADBEE1"), [far, "P", 12, proofBytes(far, 12), proofHash(0)]);
 	node.pass(MINUTE);
 	expect(node.of("check-proof")).toEqual([]);
@@ -200,6 +213,7 @@ it("five minutes without a network do not cost a node the proof that would decid
 	ann.sign([prp(A), proof(A)], { time: Math.floor((node.now - 7 * DAY) / SECOND) });
 	node.pass(0);
 	for (let step = 0; step < 400; step++) node.jump(10 * SECOND);
+
 	ann.deliver();
 	bob.publish(prp(A, WRONG));
 	node.carrier.close();

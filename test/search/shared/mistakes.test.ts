@@ -62,6 +62,7 @@ it("a factor of a number that the node has called prime is a mistake, and any ot
 	node.learn(second, PRIME_RESIDUE);
 	node.author("ann").publish(factor(first));
 	expect(node.core.needsNewKey).toBe(false);
+
 	node.author("ann").publish(factor(second));
 	expect(node.events("own-mistake")).toMatchObject([{ exponent: second }]);
 });
@@ -80,6 +81,7 @@ it.for([
 		node.now = start + at;
 		node.finish(OPEN[index]);
 	}
+
 	expect(node.core.hasGivenUp).toEqual(givesUp);
 	expect(node.core.needsNewKey).toBe(!givesUp);
 	expect(node.events("search-abandoned")).toMatchObject(givesUp ? [{ mistakes: 3 }] : []);
@@ -99,6 +101,7 @@ it("the test of a peer's PRIME that contradicts the node's own residue is a mist
 	node.finish(PRIME, { res64: WRONG });
 	node.connect().send("PRIME", PRIME);
 	expect(node.of("check")).toMatchObject([{ exponent: PRIME }]);
+
 	node.learn(PRIME, PRIME_RESIDUE);
 	node.pass(10 * MINUTE);
 	expect(node.core.status().largest.exponent).toBe(PRIME);
@@ -109,11 +112,13 @@ it("a prime that the node has computed twice outweighs a trusted key", () => {
 	const node = new ScriptedNode({ from: PRIME, to: PRIME, secondsPerTest: 96 });
 	const ann = node.trusted("ann");
 	node.pass(0);
+
 	const outcome = { kind: "PRP", res64: prpResidueOf(PRIME) } as const;
 	node.finish(PRIME, { ...outcome, isUnconfirmed: true });
 	node.pass(SECOND);
 	node.finish(PRIME, outcome);
 	expect(node.events("second-run-agrees")).toHaveLength(1);
+
 	ann.publish(ll(PRIME, WRONG));
 	node.pass(5 * SECOND);
 	expect(ann.trust).toBe("rejected");
@@ -125,6 +130,7 @@ it("a factor that shows the node's prime to be wrong is published under its next
 	const [exponent] = FACTORABLE as [number];
 	const node = new ScriptedNode({ from: exponent, to: exponent, secondsPerTest: 96 });
 	node.pass(0);
+
 	node.finish(exponent, { kind: "PRP", res64: "0000000000000001", isUnconfirmed: true });
 	node.pass(SECOND);
 	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
@@ -139,6 +145,7 @@ it("what a retired key has checked does not make a wrong residue of the next key
 	honest.publish(ll(exponent));
 	node.learn(exponent);
 	node.learn(other, WRONG);
+
 	node.pass(10 * SECOND);
 	node.learn(other);
 	node.restart({ from: exponent, to: exponent });
@@ -153,12 +160,14 @@ it("the keys that a node has confirmed stay trusted after its fourth mistake", (
 	const node = new ScriptedNode(NO_WORK);
 	const ann = node.trusted("ann");
 	node.pass(10 * SECOND);
+
 	for (const exponent of OPEN.slice(0, 4)) {
 		node.learn(exponent, WRONG);
 		node.learn(exponent);
 		node.restart({ afterMs: 40 * DAY });
 		node.pass(SECOND);
 	}
+
 	const eve = node.author("eve");
 	for (const exponent of OPEN.slice(10, 13)) node.learn(exponent);
 	eve.publish(...OPEN.slice(10, 13).map((exponent) => ll(exponent)));

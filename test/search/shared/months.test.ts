@@ -21,10 +21,12 @@ it("above a long list of composites, a node chooses at random and checks the res
 	const isListedComposite = (exponent: number): boolean => exponent < 700_000;
 	const node = new ScriptedNode({ secondsPerTest, isListedComposite, doubleCheck: 1 });
 	node.msUntil(() => node.tests.length > 0);
+
 	const [other] = openFrom(700_000, 1) as [number];
 	node.trusted("ann").publish(ll(other));
 	node.finish();
 	expect(node.tests).toEqual([other]);
+
 	node.random = () => 0.999;
 	node.finish();
 	expect(node.events("run-taken").at(-1)).toMatchObject({ from: expect.toSatisfy((from) => from > 705_000) });
@@ -38,6 +40,7 @@ it("the failure of one test does not end the other test in its block", () => {
 	node.random = () => 0;
 	node.search();
 	expect(node.tests).toEqual([failing, healthy]);
+
 	node.random = () => 0.5;
 	node.progress.set(failing, 0.9).set(healthy, 0.9);
 	node.pass(2 * SECOND);
@@ -60,10 +63,12 @@ it.for([false, true])("a waiting check of a dispute is run in the end (nightly r
 	const testDays = 5;
 	const node = new ScriptedNode({ from: HUNT, secondsPerTest: (testDays * DAY) / SECOND });
 	node.pass(SECOND);
+
 	const [disputed] = openFrom(HUNT + 500_000, 1) as [number];
 	node.trusted("ann").publish(ll(disputed));
 	node.author("faulty").publish(ll(disputed, WRONG));
 	expect(node.events("disputed")).toHaveLength(1);
+
 	for (let day = 1; day <= 10 * testDays && !node.running.has(disputed); day++) {
 		node.jump(12 * HOUR);
 		if (restarts) node.restart({ afterMs: 12 * HOUR });
@@ -80,9 +85,11 @@ it.for([false, true])("a waiting check of a dispute is run in the end (nightly r
 it("a test that is nearly done continues once the machine works again", () => {
 	const node = new ScriptedNode(MONTHS);
 	node.pass(SECOND);
+
 	const [exponent] = node.tests as [number];
 	node.progress.set(exponent, 0.9);
 	node.pass(SECOND);
+
 	node.fail();
 	node.pass(SECOND);
 	node.fail();

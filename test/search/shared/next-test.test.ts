@@ -10,6 +10,7 @@ it.for([0, 2, 4])(
 	(count) => {
 		const node = new ScriptedNode({ from: OPEN[100]!, doubleCheck: 1, secondsPerTest: 30 });
 		node.pass(0);
+
 		const doubleChecks = OPEN.slice(0, 5);
 		node.trusted("ann").publish(...doubleChecks.map((exponent) => ll(exponent)));
 		times(count, () => node.finish());
@@ -35,6 +36,7 @@ it.for([60, 61])("a waiting double check of %i s ends when a factor arrives", (s
 it("a waiting dispute is not tested if another node has reserved it meanwhile", () => {
 	const node = new ScriptedNode({ from: OPEN[100]!, secondsPerTest: 1_000 });
 	node.pass(0);
+
 	node.author("bob").publish(ll(A));
 	node.author("eve").publish(ll(A, WRONG));
 	node.jump(SECOND);

@@ -32,8 +32,10 @@ describe("a node takes", () => {
 		const node = searching({ workers, secondsPerTest: 1, isListedComposite });
 		const { blocks } = node;
 		expect(taken(node)).toEqual([{ from: blocks[0], to: blocks.at(-1)! + 8, exponents: 7 * workers }]);
+
 		for (let test = 0; test <= workers; test++) node.finish();
 		expect(taken(node)).toHaveLength(1);
+
 		node.finish();
 		expect(taken(node)[1]!.exponents).toBe(20 * workers);
 	});
@@ -66,6 +68,7 @@ describe("a node takes", () => {
 		while (node.tests.length > 1) finished.push(node.finish(node.tests[1]));
 		node.now += 3 * SECOND;
 		node.search();
+
 		const { cells } = leasesOf(node).at(-1);
 		const released = finished.filter((exponent) => !cells.includes(startOf(exponent)));
 		expect(released).not.toEqual([]);
@@ -78,6 +81,7 @@ describe("a node takes", () => {
 		node.msUntil(() => node.published.length > 0);
 		node.now += 300;
 		times(3, () => node.finish());
+
 		const { cells } = leasesOf(node).at(-1);
 		expect(taken(node)).toHaveLength(2);
 		for (const blocks of [cells, node.blocks]) expect(blocks).toEqual(blocks.toSorted((a, b) => a - b));
@@ -116,10 +120,12 @@ describe("a node takes", () => {
 	] as const)("a long test for each of %i workers, and reserves %i, once", ([workers, count]) => {
 		const node = searching({ workers, secondsPerTest: 1_000 });
 		node.pass(MINUTE);
+
 		const reserved = node.published.filter(([, kind]) => kind === "A");
 		expect(node.tests.length).toEqual(workers);
 		expect(reserved.length).toEqual(count);
 		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
+
 		node.jump(7 * DAY);
 		expect(node.published).toHaveLength(2 * count);
 	});
@@ -129,6 +135,7 @@ describe("a node takes", () => {
 		node.author("ann").lease([400_000]);
 		node.pass(SECOND);
 		node.search();
+
 		const { open } = node.core.countStates([2_000_000, 2_000_421])[0]!;
 		expect(taken(node)[0]!.exponents).toBe(Math.ceil(open / 4 / 2));
 	});
@@ -158,6 +165,7 @@ describe("a node takes", () => {
 		node.now += 499;
 		node.author("ann").lease([]);
 		expect(node.tests).toEqual([]);
+
 		node.jump(1);
 		expect(node.tests).toEqual([A]);
 	});
@@ -198,6 +206,7 @@ describe("the lease of a node", () => {
 		const node = searching({ secondsPerTest: 1 });
 		const finished = node.finish();
 		const { blocks } = node;
+
 		node.restart({ afterMs });
 		expect(node.blocks).toEqual(isKept ? blocks : []);
 		expect(leasesOf(node)).toHaveLength(Number(isKept));
@@ -260,6 +269,7 @@ describe("the lease of a node", () => {
 		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
 		ann.lease([400_000]);
 		expect(node.blocks).toEqual(blocks);
+
 		ann.lease([]);
 		expect(node.blocks).toEqual(blocks.slice(0, blocks.length - lost));
 		expect(leasesOf(node).at(-1).cells).toEqual(node.blocks);
@@ -321,6 +331,7 @@ describe("a block that another key leases too", () => {
 		expect(node.running.has(first)).toBe(false);
 		expect(node.running.has(second)).toBe(true);
 		expect(node.blocks).not.toContain(waiting);
+
 		node.finish(third);
 		node.author(rival(true, second)).lease([second]);
 		expect(node.running.has(second)).toBe(false);
@@ -333,6 +344,7 @@ describe("a block that another key leases too", () => {
 			node.author(rival(true, exponent)).lease([exponent]);
 			return exponent;
 		};
+
 		loseBlockOfTest();
 		const kept = loseBlockOfTest();
 		expect(node.finish()).toBe(kept);
@@ -427,6 +439,7 @@ it("a node renews a lease that has expired during a suspension", () => {
 	const peer = node.partner();
 	node.pass(5 * SECOND);
 	expect(peer.got("LEASE")).toHaveLength(1);
+
 	node.clockLagMs = DAY;
 	node.pass(5 * SECOND);
 	expect(peer.got("LEASE")).toHaveLength(2);
@@ -472,15 +485,18 @@ it("a failed check keeps its pause, even if its exponent is in a block of the no
 	const node = new ScriptedNode({ from: A, to: A, workers: 2, searches: false });
 	const [ann, eve] = [node.trusted("ann"), node.trusted("eve")];
 	ann.publish(ll(A));
+
 	eve.publish(ll(A, WRONG));
 	node.jump(2 * SECOND);
 	node.search();
 	node.pass(SECOND);
 	expect(node.core.isCheck(A)).toBe(true);
 	expect(node.blocks).toHaveLength(1);
+
 	node.fail(A);
 	node.pass(5 * SECOND);
 	expect(node.core.isCheck(A)).toBe(true);
+
 	node.fail(A);
 	expect(node.tests).toEqual([]);
 });

@@ -14,6 +14,7 @@ function inLongTest(options = {}) {
 	node.pass(SECOND);
 	node.progress.set(A, 0.25);
 	expect(leasedBy(peer)).toHaveLength(1);
+
 	return { node, peer };
 }
 
@@ -27,9 +28,11 @@ it.for([
 	const { node, peer } = inLongTest();
 	node.feed(stop);
 	expect(leasedBy(peer)).toEqual([]);
+
 	node.pass(5 * SECOND);
 	expect([node.tests, leasedBy(peer), node.core.status().searchedAbove]).toEqual([[], [], null]);
 	expect(reservedBy(node)).toEqual([A]);
+
 	node.feed(resume);
 	node.pass(3 * SECOND);
 	expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.25 }]);
@@ -40,10 +43,12 @@ it("a node releases its lease when it stops, and after its last test before it l
 	const stopping = inLongTest();
 	stopping.node.feed({ type: "stop" });
 	expect(leasedBy(stopping.peer)).toEqual([]);
+
 	const { node, peer } = inLongTest({ to: null, secondsPerTest: 600 });
 	node.feed({ type: "leave", isLeaving: true });
 	expect(node.core.exitObstacle).toEqual({ type: "tests" });
 	expect(leasedBy(peer)).toHaveLength(1);
+
 	node.finish();
 	expect(leasedBy(peer)).toEqual([]);
 	expect(node.core.exitObstacle).toEqual({ type: "journals" });
@@ -77,14 +82,17 @@ it("a paused node fetches a slow proof, but does not ask others to wait for its 
 	node.delayed.add("check-proof");
 	node.author("ann").publish(prp(B), proof(B));
 	node.pass(MINUTE);
+
 	const turns = () => node.published.filter(([, kind]) => kind === "T");
 	expect(node.carrier.got("PIECE")).not.toEqual([]);
 	expect(turns()).toEqual([]);
 	expect(node.of("check-proof")).toMatchObject([{ isHashOnly: true }]);
+
 	node.feed({ type: "proof-kept", exponent: B, outcome: "kept" });
 	node.feed({ type: "pause", isPaused: false });
 	node.pass(MINUTE);
 	expect(turns()).toHaveLength(1);
+
 	// A check that a pause interrupts is extended once.
 	node.feed({ type: "pause", isPaused: true });
 	for (let step = 0; step < 300; step++) node.jump(10 * MINUTE);
@@ -96,6 +104,7 @@ it("a restart does not renew the wait for a peer that never checks a slow proof"
 	node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: keyOf("proof") } });
 	node.pass(2 * MINUTE);
 	expect(node.core.exitObstacle).toEqual({ type: "proof-requests" });
+
 	const isDoneAfterRestart = (afterMs: number): boolean => {
 		node.restart({ afterMs });
 		node.partner();
@@ -108,9 +117,11 @@ it("a restart does not renew the wait for a peer that never checks a slow proof"
 it("names the nodes whose leases keep it from exiting", () => {
 	const node = new ScriptedNode({ from: A, to: A });
 	node.pass(0);
+
 	const ann = node.author("ann");
 	ann.lease([B], 600);
 	expect(node.core.exitObstacle).toBeNull();
+
 	node.finish(A);
 	expect(node.core.exitObstacle).toEqual({ type: "leases", keys: [ann.key] });
 });
@@ -119,8 +130,10 @@ it("a solo search rests during a pause, and continues right after it", () => {
 	const node = new ScriptedNode({ search: "alone", from: A, generateEveryMs: 10 * SECOND });
 	node.pass(15 * SECOND);
 	expect(node.tests).toEqual([A]);
+
 	node.feed({ type: "pause", isPaused: true });
 	expect(node.tests).toEqual([]);
+
 	node.feed({ type: "pause", isPaused: false });
 	expect(node.tests).toEqual([A]);
 });
@@ -137,6 +150,7 @@ it("a paused node does not leave without its check of another node's result", ()
 	node.trusted("ann").publish(ll(A));
 	node.search();
 	expect(node.tests).toEqual([A]);
+
 	node.progress.set(A, 0.5);
 	node.feed({ type: "pause", isPaused: true });
 	node.feed({ type: "leave", isLeaving: true });
@@ -148,6 +162,7 @@ it("a paused node does not exit without its test when another node finishes the 
 	const { node } = inLongTest();
 	const ann = node.trusted("ann");
 	node.progress.set(A, 0.9);
+
 	node.pass(MINUTE);
 	node.feed({ type: "pause", isPaused: true });
 	ann.publish(ll(A));

@@ -21,6 +21,7 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 		const { node, ben } = withClaim({ workers });
 		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, PRIME_RESIDUE));
 		node.pass(20 * SECOND);
+
 		const claim = { exponent: NEW, testers: [ben.key], isNew: true, isContradicted: false };
 		expect(node.core.finderOf(claim)?.key).toBe(ben.key);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: false }]);
@@ -28,8 +29,10 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 			{ isHashOnly: false, exponent: NEW, hash: proofIn(proof(NEW))!.hash },
 		]);
 		expect(node.events("prime-confirmed")).toEqual([]);
+
 		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: PRIME_RESIDUE } });
 		expect(node.events("prime-confirmed")).toMatchObject([{ exponent: NEW }]);
+
 		node.restart();
 		node.pass(20 * SECOND);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: true }]);
@@ -74,6 +77,7 @@ describe("a node without workers", () => {
 	it("checks a file that an earlier release has stored, even if its finder has gone", () => {
 		const { node } = withClaim({ workers: 0 });
 		node.restart();
+
 		const stored = { hashes: new Set([proofIn(proof(NEW))!.hash]), room: { member: 0, stranger: 0 } };
 		node.feed({ type: "proofs-stored", stored });
 		node.pass(2 * MINUTE);
@@ -92,11 +96,14 @@ describe("a node without workers", () => {
 		const { node } = withClaim({ workers: 0 });
 		node.author("eve").publish(prp(OTHER, PRIME_RESIDUE), proof(OTHER));
 		node.pass(15 * SECOND);
+
 		const [first, ...others] = node.of("check-proof");
 		expect(others).toEqual([]);
+
 		node.feed({ type: "proof-checked", exponent: first!.exponent, verdict: { type: "false" } });
 		node.pass(60 * SECOND);
 		expect(node.of("check-proof")).toHaveLength(1);
+
 		node.pass(70 * SECOND);
 		expect(node.of("check-proof")).toHaveLength(2);
 	});

@@ -41,8 +41,10 @@ describe("a long test", () => {
 			author.publish([A, "A", 999_999]);
 			author.publish(checked(A, WRONG));
 		}
+
 		expect(node.tests).toEqual([A]);
 		expect(node.of("cancel")).toEqual([]);
+
 		restart(node, { isCrash: true });
 		expect(node.tests).toEqual([A]);
 		expect(node.core.isSuperseded(A)).toBe(false);
@@ -55,6 +57,7 @@ describe("a long test", () => {
 		node.trusted("ann").publish(prp(A), proof(A));
 		node.msUntil(() => node.of("check-proof").length > 0);
 		expect(node.tests).toEqual([A]);
+
 		node.feed({ type: "proof-checked", exponent: A, verdict: { type: "holds", res64: prpResidueOf(A) } });
 		expect(node.tests).toEqual([]);
 		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.5, why: "settled" }]);
@@ -67,6 +70,7 @@ describe("a long test", () => {
 		node.pass(2 * SECOND);
 		restart(node, { afterMs: 3_900 * SECOND });
 		expect(node.tests).toEqual([]);
+
 		if (what === "a residue") eve.publish(prp(A, WRONG));
 		else node.jump(100 * SECOND);
 		eve.publish([A, "A", 990_000]);
@@ -92,6 +96,7 @@ describe("a double check", () => {
 		node.trusted("ann").publish(prp(A));
 		node.trusted("bob").publish(checked(A));
 		expect(node.of("cancel")).toEqual([]);
+
 		restart(node, { isCrash: true });
 		expect(node.tests).toEqual([A]);
 	});
@@ -118,6 +123,7 @@ describe("a range that others have resolved", () => {
 	function resolved(res64?: string, { offersProofs = false } = {}): ScriptedNode {
 		const exponents = OPEN.filter((exponent) => exponent <= FACTORABLE[3]!);
 		const node = new ScriptedNode({ to: exponents.at(-1), doubleCheck: 0.05, secondsPerTest: 1_000, searches: false });
+
 		const offers = offersProofs ? exponents.map((exponent) => proof(exponent)) : [];
 		node.random = () => 0.999;
 		node.trusted("ann").publish(...exponents.map((exponent) => prp(exponent, res64)), ...offers);
@@ -132,10 +138,13 @@ describe("a range that others have resolved", () => {
 		expect(node.events("range-settled")).toEqual([]);
 		expect(node.core.isDone).toBe(false);
 		expect(node.shared.testedHere).toBe(0);
+
 		restart(node, { isCrash: true });
 		expect(node.events("range-settled")).toEqual([]);
+
 		node.finish();
 		expect(node.events("range-settled")).toHaveLength(1);
+
 		restart(node);
 		expect(node.tests).toEqual([]);
 		expect(node.events("range-settled")).toHaveLength(1);
@@ -149,6 +158,7 @@ describe("a range that others have resolved", () => {
 			node.msUntil(() => node.running.has(exponent), 5 * MINUTE);
 			node.finish(exponent);
 		}
+
 		expect(node.author("ann").trust).toBe("rejected");
 		expect(node.author("bob").trust).toBe("rejected");
 		expect(node.events("range-settled")).toEqual([]);
@@ -185,6 +195,7 @@ describe("a node whose range is done", () => {
 		const partner = node.partner();
 		const start = node.now;
 		node.finish(A);
+
 		do {
 			node.clear();
 			partner.send("PIECE", { hash: proofHash(A), at: 0 });

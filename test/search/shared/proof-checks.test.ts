@@ -103,6 +103,7 @@ function checking(options: Options, exponent = A) {
 	const hash = node.offer(ann, exponent);
 	node.jump(5 * SECOND);
 	expect(node.checks).toEqual([exponent]);
+
 	return { node, ann, hash };
 }
 
@@ -117,6 +118,7 @@ describe("a proof", () => {
 	it("that holds is published as checked, is kept, and is not checked again", () => {
 		const { node, ann } = checking(QUICK);
 		expect(node.core.isDone).toBe(false);
+
 		node.judge("holds");
 		node.pass(2 * SECOND);
 		expect(node.events("proof-verified")).toEqual([{ key: ann.key, exponent: A }]);
@@ -125,6 +127,7 @@ describe("a proof", () => {
 		expect(node.checks).toEqual([A]);
 		expect(node.core.status().largest.exponent).toBe(2);
 		expect(node.events("prime-confirmed")).toEqual([]);
+
 		node.leave();
 		expect(node.core.isDone).toBe(true);
 	});
@@ -156,6 +159,7 @@ describe("a proof", () => {
 	it("of a prime confirms it, however many others have checked it", () => {
 		const node = new Checker(SLOW);
 		for (const name of namesThatCome("before", 2, 0)) node.author(name).lease([400_000]);
+
 		node.offer(node.author("ann"), PRIME);
 		node.trusted("bob").publish(checked(PRIME));
 		node.jump(5 * SECOND);
@@ -197,12 +201,14 @@ describe("a proof", () => {
 		for (const isBegun of [false, true]) {
 			const node = new Checker(QUICK);
 			node.serves = "first";
+
 			const hash = node.offer(node.trusted("ann"));
 			if (isBegun) node.jump(5 * SECOND);
 			act(node);
 			node.jump(5 * SECOND);
 			expect(node.downloads).toEqual(isBegun ? 1 : 0);
 			expect(node.dropped).toEqual(isBegun ? [hash] : []);
+
 			node.leave();
 			node.pass(SECOND);
 			expect(node.core.isDone).toBe(true);
@@ -222,10 +228,12 @@ describe("a proof", () => {
 		const node = new Checker(QUICK);
 		node.author("bob").publish(prp(A));
 		node.author("ann").publish(ll(A), node.proof(node.author("ann"))[1]!);
+
 		const idle = new Checker({ ...QUICK, workers: 0 });
 		idle.offer(idle.author("ann"));
 		idle.jump(MINUTE);
 		expect(idle.downloads).toBe(0);
+
 		idle.restart();
 		idle.connectSource();
 		for (const each of [node, idle]) each.pass(10 * SECOND);
@@ -255,6 +263,7 @@ describe("a proof", () => {
 		node.search();
 		node.pass(2 * SECOND);
 		expect(node.checks).toEqual([A]);
+
 		node.judge("holds");
 		node.pass(2 * SECOND);
 		expect(node.events("range-settled")).toHaveLength(1);
@@ -294,6 +303,7 @@ describe("a proof", () => {
 			saves: [],
 			downloads: [wanted, settled].map((hash) => ({ hash, bytes: 30_000 })),
 		});
+
 		node.load();
 		node.pass(20 * SECOND);
 		node.connectSource();
@@ -311,6 +321,7 @@ describe("the turn of a node", () => {
 		const [untrusted, ...before] = namesThatCome("before", 3, A, salt) as [string, string];
 		const trusted = [...before, ...namesThatCome("after", 1, A, salt)].map((name) => node.trusted(name));
 		for (const author of [ann, node.author(untrusted), ...trusted]) author.lease([400_000]);
+
 		ann.deliver();
 		node.expectFrom(node.now + 65 * SECOND, () => node.downloads > 0);
 		expect(node.turns).toEqual([]);
@@ -345,6 +356,7 @@ describe("the turn of a node", () => {
 		node.author("ann").publish(...[A, B].flatMap((exponent) => node.proof(node.author("ann"), exponent)));
 		node.pass(7 * SECOND);
 		expect(node.turns).toEqual([]);
+
 		node.serves = "all";
 		node.jump(MINUTE);
 		node.pass(SECOND);
@@ -365,6 +377,7 @@ describe("the turn of a node", () => {
 			const node = new Checker(SLOW);
 			const start = node.now;
 			node.offer(node.author("ann"));
+
 			node.author("bob").sign([[A, "T", seconds]], { time: start / 1_000 });
 			node.author("bob").deliver();
 			node.restart();
@@ -397,6 +410,7 @@ describe("the turn of a node", () => {
 		node.offer(node.author("ann"));
 		node.jump(5 * SECOND);
 		node.pass(SECOND);
+
 		const other = node.author(namesThatCome(when, 1, A)[0]!);
 		const time = Math.floor(node.now / 1_000) + laterBy;
 		// A statement that is repeated in time counts from the first one.
@@ -410,9 +424,11 @@ describe("the turn of a node", () => {
 	it("comes after 1 to 3 tests if an untrusted key has done the slow check, for one such proof at a time", () => {
 		const node = new Checker(SLOW);
 		node.offer(node.trusted("ann"));
+
 		const start = 1_000 * node.author("ann").batches.at(-1).time;
 		node.author("bob").publish(checked(A), checked(B));
 		node.jump(5 * SECOND);
+
 		const dueAt = start + TEST_MS * (1 + 2 * weight(fnv1a(node.key), A)) + 5 * SECOND;
 		node.expectFrom(Math.ceil(dueAt), () => node.checks.includes(A));
 		node.offer(node.trusted("dan"), B);
@@ -428,10 +444,12 @@ describe("downloads", () => {
 	] as const)("from keys that are %s are at most %i at a time, and one for each key", ([trust, count]) => {
 		const node = new Checker(QUICK);
 		node.serves = "first";
+
 		const authors = times(5, (index) => (trust === "trusted" ? node.trusted(`${index}`) : node.author(`${index}`)));
 		node.offer(authors[0]!, FACTORABLE[5]);
 		for (const [index, author] of authors.entries()) node.offer(author, FACTORABLE[index]);
 		node.jump(5 * SECOND);
+
 		const hashes = new Set(node.carrier.got("PIECE").map(({ data }) => data.hash));
 		expect(hashes.size).toEqual(count);
 		expect(hashes.has(keyOf(`${authors[0]!.key} ${A}`))).toBe(false);
@@ -442,9 +460,11 @@ describe("downloads", () => {
 		node.serves = "none";
 		node.offer(node.trusted("ann"));
 		node.jump(5 * SECOND);
+
 		for (let failures = 1; failures < 13; failures++) {
 			node.expectFrom(node.now + Math.min(15 * SECOND * 2 ** failures, 6 * HOUR), () => node.downloads > failures);
 		}
+
 		node.serves = "all";
 		node.connectSource();
 		node.expectFrom(node.now + 5 * SECOND, () => node.checks.length > 0);
@@ -458,6 +478,7 @@ describe("downloads", () => {
 		([ms, count]) => {
 			const node = new Checker(QUICK);
 			node.serves = "none";
+
 			const start = node.now;
 			node.offer(node.trusted("ann"));
 			for (const at of [MINUTE, 2 * MINUTE, ms, DAY, 2 * DAY]) node.jump(start + at - node.now);
@@ -476,6 +497,7 @@ describe("downloads", () => {
 	it("prefer the proof of a trusted key, and otherwise the one that has failed least often", () => {
 		const node = new Checker(QUICK);
 		node.serves = "none";
+
 		const hashes = ["eve", "bob"].map((name) => node.offer(node.author(name)));
 		node.offer(node.author("eve"));
 		node.pass(7 * SECOND);
@@ -495,11 +517,13 @@ describe("a double check", () => {
 		node.pass(SECOND);
 		expect(node.checks).toEqual([A]);
 		expect(node.tests).toEqual([]);
+
 		node.restart({ isCrash: true, doubleCheck: 0.001 });
 		node.connectSource();
 		node.pass(SECOND);
 		expect(node.checks).toEqual([A]);
 		expect(node.tests).toEqual([]);
+
 		node.offer(ann, B);
 		node.pass(7 * SECOND);
 		node.judge("holds");
@@ -523,9 +547,11 @@ describe("a double check", () => {
 		node.pass(3 * SECOND);
 		expect(node.downloads).toBe(1);
 		expect(node.tests).toEqual([]);
+
 		node.jump(8 * TEST_MS + HOUR);
 		expect(node.downloads).toBe(2);
 		expect(node.tests).toEqual([]);
+
 		node.jump(HOUR);
 		expect(node.downloads).toBe(3);
 		expect(node.tests).toEqual([A]);
@@ -539,6 +565,7 @@ describe("a double check", () => {
 		node.trusted("bob").publish(checked(A));
 		node.pass(SECOND);
 		expect(node.dropped).toHaveLength(0);
+
 		node.learn(A);
 		node.pass(SECOND);
 		expect(node.dropped).toHaveLength(1);
@@ -549,12 +576,14 @@ it("a dispute about a result of the node is decided by the other key's proof", (
 	const node = new Checker(QUICK);
 	node.feed({ type: "verdict", exponent: C, verdict: "composite", outcome: { kind: "PRP", res64: WRONG, shift: 1 } });
 	node.offer(node.trusted("ann"), C);
+
 	node.jump(HOUR);
 	node.pass(SECOND);
 	node.judge("holds", C);
 	expect(node.checks).toMatchObject([C]);
 	expect(node.of("test")).toMatchObject([]);
 	expect(node.events("own-mistake")).toMatchObject([{ exponent: C }]);
+
 	node.restart();
 	node.pass(0);
 	expect(node.published.at(-1)).toEqual(checked(C));
@@ -583,6 +612,7 @@ describe("the node's own proof", () => {
 			[A, "R", prpResidueOf(A), 1],
 			[A, "P", 5, proof.bytes, proof.hash],
 		]);
+
 		node.expectFrom(node.now + MINUTE, () => node.core.isDone);
 		const alone = proving();
 		alone.carrier.close();
@@ -610,12 +640,14 @@ describe("the node's own proof", () => {
 		expect(node.events("prime-proved")).toEqual([{ exponent: PRIME }]);
 		expect(node.published.map(([, kind]) => kind).join("")).toBe("ARPC");
 		expect(node.stores("agenda")).toContainEqual(expect.objectContaining({ isDurable: true }));
+
 		node.restart({ isCrash: true });
 		node.pass(0);
 		node.jump(HOUR);
 		expect([...node.running.values()]).toEqual([{ type: "test", exponent: PRIME, kind: "PRP", isConfirmation: true }]);
 		expect(node.core.isDone).toBe(false);
 		expect(node.core.isCheck(PRIME)).toBe(false);
+
 		node.finish(PRIME, { kind: "LL" });
 		expect(node.events("second-run-agrees")).toEqual([{ exponent: PRIME }]);
 		expect(node.core.isDone).toBe(true);
@@ -667,6 +699,7 @@ describe("a piece of a proof", () => {
 		node.random = () => 0;
 		node.serves = "first";
 		times(2, () => node.connectSource());
+
 		node.offer(node.trusted("ann"));
 		node.jump(5 * SECOND);
 		for (const link of [3, 2]) node.peers.get(link)!.close();
@@ -680,8 +713,10 @@ describe("a piece of a proof", () => {
 		const node = new Checker(QUICK);
 		const hash = node.offer(node.trusted("ann"), exponent);
 		node.jump(5 * SECOND);
+
 		const counts = [requests(node)];
 		node.carrier.send("PIECE", { hash, at: 0 });
+
 		for (let second = 0; second < 4; second++) {
 			node.clear();
 			node.pass(SECOND);
@@ -696,6 +731,7 @@ describe("a piece of a proof", () => {
 		node.pass(SECOND);
 		node.learn(A);
 		expect(node.dropped).toEqual([]);
+
 		node.jump(MINUTE);
 		expect(node.dropped).toEqual([piece.hash]);
 	});
@@ -713,6 +749,7 @@ describe("a piece of a proof", () => {
 		const node = new Checker(QUICK);
 		const hash = node.offer(node.author("ann"));
 		node.restart({ loadsLate: true });
+
 		node.feed({ type: "files-found", saves: [], downloads: [{ hash, bytes: 1e9 }] });
 		node.load();
 		node.connectSource();
@@ -757,6 +794,7 @@ describe("at the end of its range a node stays", () => {
 		const node = new Checker({ from: A, to: OPEN[1]!, workers: 2, ...QUICK });
 		node.pass(0);
 		node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: node.key } });
+
 		const end = node.now + MINUTE;
 		node.jump(MINUTE / 2);
 		node.finish();
@@ -768,10 +806,12 @@ describe("at the end of its range a node stays", () => {
 it("the check of a proof that replaces a test comes before one whose turn it is, and has all 4 places", () => {
 	const node = new Checker({ ...QUICK, searches: false });
 	node.serves = "first";
+
 	const [ann, bob] = [node.author("ann"), node.author("bob")];
 	for (const [index, author] of [ann, bob, node.author("dan")].entries()) node.offer(author, FACTORABLE[index]);
 	node.jump(5 * SECOND);
 	expect(node.downloads).toBe(2);
+
 	const disputed = node.offer(node.trusted("eve"), FACTORABLE[4], { res64: WRONG });
 	node.trusted("joe").publish(prp(FACTORABLE[4]!));
 	node.search();
@@ -783,6 +823,7 @@ it("the check of a proof that replaces a test comes before one whose turn it is,
 it("a proof of an untrusted key that has held is not checked again, and the next one of that key follows", () => {
 	const node = new Checker(QUICK);
 	for (const exponent of [A, B]) node.offer(node.author("ann"), exponent);
+
 	node.jump(6 * SECOND);
 	node.judge("holds");
 	node.judge("false");
@@ -794,6 +835,7 @@ it("a proof of an untrusted key that has held is not checked again, and the next
 it("two keys cannot make the node fetch one file twice at a time", () => {
 	const node = new Checker(QUICK);
 	node.serves = "first";
+
 	const hash = node.offer(node.trusted("ann"));
 	node.trusted("bob").publish(prp(B), [B, "P", 5, proofBytes(B), hash]);
 	node.jump(6 * SECOND);
@@ -809,6 +851,7 @@ it("a new partner does not delay a turn, and an offer that is dated ahead counts
 	node.partner().close();
 	node.pass(2_750);
 	expect(node.downloads).toBe(1);
+
 	times(4, () => node.jump(DAY));
 	expect(node.downloads).toBe(3);
 });
@@ -819,6 +862,7 @@ it("a check that a key announces again after its time has run out counts from th
 	node.offer(node.author("ann"));
 	node.jump(5 * SECOND);
 	node.pass(SECOND);
+
 	const [bob, time] = [node.author("bob"), Math.floor(node.now / 1_000)];
 	bob.sign([[A, "T", 2]], { time: time - 10 });
 	bob.sign([[A, "T", 600]], { time: time + 1 });
@@ -832,12 +876,14 @@ it("a node whose own announced check has run out waits for a later one", () => {
 	node.serves = "first";
 	node.offer(node.author("ann"));
 	node.jump(5 * SECOND);
+
 	node.pass(SECOND);
 	node.carrier.close();
 	node.pass(SECOND);
 	node.now += HOUR;
 	node.author("bob").sign([[A, "T", 600]]);
 	node.restart();
+
 	node.serves = "all";
 	node.connectSource();
 	node.author("bob").deliver();
@@ -853,6 +899,7 @@ it("the oldest offer of a key gives way to its 1,025th", () => {
 	for (let index = 0; index < 1_025; index += 205) {
 		ann.sign(exponents.slice(index, index + 205).flatMap((exponent) => node.proof(ann, exponent)));
 	}
+
 	ann.deliver();
 	node.jump(5 * SECOND);
 	expect(node.checks).toEqual([exponents[1]]);
@@ -870,14 +917,17 @@ it.for([true, false])("the proof of a prime is checked once the search is near (
 	const node = new Checker({ from: 100_000, to: 300_000, secondsPerTest: (p) => (p > 200_000 ? 32_000 : 10) });
 	const ann = node.trusted("ann");
 	node.offer(node.author("hunter"), PRIME);
+
 	const lower = openFrom(100_000, 800).map((exponent) => ll(exponent));
 	ann.publish(...lower.slice(0, 400));
 	ann.publish(...lower.slice(400));
 	expect(2 * node.shared.frontier!).toBeGreaterThan(PRIME);
+
 	if (restarts) {
 		node.restart();
 		node.connectSource();
 	}
+
 	node.pass(5 * MINUTE);
 	expect(node.checks).toEqual([PRIME]);
 });
@@ -885,6 +935,7 @@ it.for([true, false])("the proof of a prime is checked once the search is near (
 it("a node whose own residue is wrong checks the proof of the prime", () => {
 	const node = new Checker({ ...SLOW, from: PRIME, to: PRIME });
 	node.pass(0);
+
 	node.finish(PRIME, { res64: WRONG });
 	node.offer(node.author("finder"), PRIME);
 	node.pass(5 * MINUTE);
@@ -908,6 +959,7 @@ it("a dispute that a proof decides does not pause the next one", () => {
 	ann.publish(...node.proof(ann, A), ll(B));
 	node.author("bob").publish(prp(A, WRONG));
 	node.pass(MINUTE);
+
 	node.judge("holds");
 	node.author("carl").publish(ll(B, WRONG));
 	node.jump(48 * HOUR);
@@ -932,6 +984,7 @@ it("a double check is run as a test if the proof of another key that replaced it
 	eve.publish(prp(A, WRONG));
 	node.pass(2 * SECOND);
 	expect(node.checks).toEqual([A]);
+
 	node.judge("false");
 	node.pass(MINUTE);
 	expect(node.author("mal").trust).toBe("rejected");
@@ -942,6 +995,7 @@ it("the proof of a prime that others have checked does not wait for other proofs
 	const node = new Checker(SLOW);
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	node.offer(bob, A);
+
 	node.pass(10 * SECOND);
 	node.offer(ann, PRIME);
 	bob.publish(checked(PRIME));
@@ -958,13 +1012,16 @@ it.for([false, true])("a proof is checked once its checker has lost its trust; r
 	node.pass(MINUTE);
 	expect(node.checks).toEqual([]);
 	expect(node.core.isResolved(A)).toBe(true);
+
 	ann.fork();
 	expect(bob.trust).toBe("untrusted");
 	expect(node.core.isResolved(A)).toBe(false);
+
 	if (restarts) {
 		node.restart();
 		node.connectSource();
 	}
+
 	node.pass(5 * MINUTE);
 	expect(node.checks).toEqual([A]);
 });
@@ -975,6 +1032,7 @@ it.for([0, 365])("restarts do not delay the check of a proof that is dated %i da
 	ann.sign(node.proof(ann), { time: Math.floor((node.now + days * DAY) / SECOND) });
 	ann.deliver();
 	node.author("bob").publish(checked(A));
+
 	for (let run = 0; run < 8 && node.checks.length === 0; run++) {
 		node.restart();
 		node.connectSource();
@@ -989,7 +1047,11 @@ it("a trusted key's missing proof does not hold up another key's proof of the ex
 	const node = new Checker(SLOW);
 	node.serves = "none";
 	node.offer(node.trusted("ann"));
-	for (let hour = 0; hour < 24; hour++) for (const ms of [HOUR, SECOND]) node.jump(ms);
+
+	for (let hour = 0; hour < 24; hour++) {
+		for (const ms of [HOUR, SECOND]) node.jump(ms);
+	}
+
 	node.serves = "all";
 	node.offer(node.author("bob"), A, { res64: WRONG });
 	expect(node.msUntil(() => node.checks.length > 0, 3 * MINUTE)).toBeLessThan(Infinity);
@@ -1001,8 +1063,10 @@ it("the check of a proof counts although its key has published the same residue 
 	const doubleChecked = (): number => node.core.countStates([A, A + 1])[0]!.doubleChecked;
 	for (const author of [ann, bob]) author.publish(prp(A));
 	expect(doubleChecked()).toBe(0);
+
 	bob.publish(checked(A));
 	expect(doubleChecked()).toBe(1);
+
 	node.restart();
 	expect(doubleChecked()).toBe(1);
 });

@@ -103,6 +103,7 @@ it("the proofs of a working author are collected one by one while the first is c
 	node.author("ann").publish(...[A, B, C].flatMap((exponent) => [prp(exponent), proof(exponent)]));
 	node.pass(10 * SECOND);
 	expect(node.collected).toEqual([C]);
+
 	node.feed({ type: "proof-kept", exponent: C, outcome: "kept" });
 	node.pass(SECOND);
 	expect(node.collected).toEqual([C, B]);
@@ -113,8 +114,10 @@ it("a file is acknowledged once it is durable, to all partners, and again on eac
 	const node = new Collector();
 	node.offer(A, B);
 	node.pass(2 * SECOND);
+
 	const partners = [node.carrier, node.partner()];
 	expect(partners.flatMap(receiptsOf)).toEqual([]);
+
 	node.list([B]);
 	node.list([B]);
 	partners.push(node.partner());
@@ -132,8 +135,10 @@ it("many receipts keep to the link's rate limit", () => {
 	const node = new Collector();
 	node.offer(...OPEN.slice(0, 100));
 	node.list(OPEN.slice(0, 100));
+
 	const partner = node.partner();
 	expect(receiptsOf(partner).length).toBeLessThan(50);
+
 	node.pass(5 * SECOND);
 	expect(receiptsOf(partner)).toHaveLength(100);
 });
@@ -144,6 +149,7 @@ it("a file that could not be stored is deleted, not acknowledged, and fetched ag
 	node.pass(2 * SECOND);
 	node.feed({ type: "proof-kept", exponent: A, outcome: "failed" });
 	expect(node.of("drop-proof")).toMatchObject([{ hash: proofHash(A) }]);
+
 	node.expectFrom(node.now + 30 * SECOND, () => node.collected.length === 2);
 	expect(receiptsOf(node.carrier)).toEqual([]);
 });
@@ -153,6 +159,7 @@ it("an acknowledged file stays when its check fails, and is checked again from d
 	node.author("ann").lease([400_000], 3_600);
 	node.author("ann").publish(prp(A), proof(A));
 	node.pass(10 * SECOND);
+
 	node.list([A]);
 	node.clear();
 	node.feed({ type: "proof-checked", exponent: A, verdict: { type: "failed" } });
@@ -167,6 +174,7 @@ it.for([
 ] as const)("a leaving node with an old proof (acknowledged: %s) waits %i ms for collectors", ([isStored, ms]) => {
 	const node = new Collector({ from: A, to: B, workers: 2 });
 	node.pass(0);
+
 	node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: proofHash(A) } });
 	if (isStored) node.carrier.send("PIECE", { hash: proofHash(A), at: 0, bytes: "", stored: true });
 	node.jump(HOUR);
@@ -180,6 +188,7 @@ it.for([false, true])("after a restart, a leaving node remembers whether its pro
 	node.pass(0);
 	node.finish(A, { kind: "PRP", proof: { power: 5, bytes: proofBytes(A), hash: proofHash(A) } });
 	node.restart({ afterMs: HOUR, loadsLate: true });
+
 	const hashes = new Set([proofHash(A)]);
 	node.feed({ type: "proofs-stored", stored: { hashes, delivered: isSent ? hashes : new Set(), room: AMPLE } });
 	node.load();
@@ -195,6 +204,7 @@ it.for([true, false])("a leaver's last copy of a checked proof is collected only
 	node.offer(A);
 	node.pass(10 * SECOND);
 	expect(node.collected).toEqual([]);
+
 	node.carrier.send("PIECE", { ...ABOUT_A, copy: "last" });
 	node.pass(2 * SECOND);
 	expect(node.collected).toEqual(isPrivate ? [A] : []);
@@ -205,8 +215,10 @@ it("a member that has repeated a test counts as having a proof only if it has of
 	const [ann, cleo] = [node.author("ann"), node.author("cleo")];
 	node.offer(A, B);
 	cleo.publish(prp(A), prp(B), proof(B));
+
 	const authors = () => [A, B].map((exponent) => node.core.authorOfProof(proofHash(exponent)));
 	expect(authors()).toEqual([ann.key, cleo.key]);
+
 	node.restart({ afterMs: HOUR });
 	expect(authors()).toEqual([ann.key, expect.toBeOneOf([ann.key, cleo.key])]);
 });
@@ -214,11 +226,13 @@ it("a member that has repeated a test counts as having a proof only if it has of
 it("a spare copy goes to one member at a time, but a verifier is always served", () => {
 	const node = new Collector({ isPrivate: true });
 	node.list([A]);
+
 	const [other, request] = [node.partner(), { hash: proofHash(A), at: 0 }];
 	for (const peer of [node.carrier, other]) peer.send("PIECE", { ...request, copy: "spare" });
 	node.pass(SECOND);
 	expect(node.of("read-piece")).toHaveLength(1);
 	expect(other.got("PIECE")).toMatchObject([{ data: ABOUT_A }]);
+
 	node.feed({ type: "piece-read", id: node.of("read-piece")[0]!.id, bytes: "" });
 	other.send("PIECE", request);
 	node.pass(SECOND);

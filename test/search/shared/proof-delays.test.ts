@@ -16,8 +16,9 @@ const proof = (hash = HASH): JournalRecord => [A, "P", 5, BYTES, hash];
 function source(node: ScriptedNode, upTo = BYTES): Peer {
 	const peer = node.partner();
 	peer.listen = ({ msg_type, data }) => {
-		if (msg_type === "PIECE" && data.hash !== HASH) peer.send("PIECE", { ...data, bytes: "" });
-		else if (msg_type === "PIECE" && data.at < upTo) {
+		if (msg_type === "PIECE" && data.hash !== HASH) {
+			peer.send("PIECE", { ...data, bytes: "" });
+		} else if (msg_type === "PIECE" && data.at < upTo) {
 			peer.send("PIECE", { ...data, bytes: "A".repeat(base64Length(Math.min(24_576, BYTES - data.at))) });
 		}
 	};
@@ -32,6 +33,7 @@ it("a proof does not count as lost because the node had no partner for two minut
 	ann.deliver();
 	node.pass(7 * SECOND);
 	expect(node.of("store-piece")).toHaveLength(5);
+
 	peer.close();
 	node.pass(2 * MINUTE);
 	source(node);
@@ -50,9 +52,11 @@ it("the download of a proof that decides a dispute continues after a restart", (
 	node.trusted("cat").publish(prp(A, WRONG));
 	node.pass(3 * SECOND);
 	expect(node.of("store-piece")).toHaveLength(5);
+
 	node.restart({ loadsLate: true });
 	node.feed({ type: "files-found", saves: [], downloads: [{ hash: HASH, bytes: 5 * 24_576 }] });
 	node.load();
+
 	const peer = source(node);
 	node.pass(10 * SECOND);
 	expect(peer.got("PIECE")[0]!.data.at).toBe(5 * 24_576);
@@ -62,6 +66,7 @@ it("files that are no longer wanted do not displace an interrupted download at a
 	const node = new ScriptedNode({ ...NO_WORK, ...SLOW });
 	node.author("ann").publish(prp(A), proof());
 	node.restart({ loadsLate: true });
+
 	const downloads = [HASH, ...times(4, (index) => keyOf(`old ${index}`))].map((hash) => ({ hash, bytes: 24_576 }));
 	node.feed({ type: "files-found", saves: [], downloads });
 	node.load();
@@ -73,6 +78,7 @@ it("a dispute that a proof can decide does not wait for the end of a long test",
 	source(node);
 	node.pass(SECOND);
 	expect(node.tests).toHaveLength(1);
+
 	node.trusted("ann").publish(prp(A), proof());
 	node.trusted("bob").publish(checked(A));
 	node.trusted("cat").publish(prp(A, WRONG));
@@ -84,10 +90,12 @@ it("a stranger's dispute does not cancel a double check that waits for a proof",
 	const node = new ScriptedNode({ ...NO_WORK, ...SLOW, doubleCheck: 1 });
 	node.trusted("ann").publish(prp(A, WRONG), proof());
 	node.pass(MINUTE);
+
 	const stranger = node.author("stranger");
 	stranger.publish(prp(A));
 	node.pass(3 * SECOND);
 	stranger.publish(LIE);
+
 	for (let hours = 0; hours < 120; hours += 6) {
 		node.jump(6 * HOUR);
 		node.pass(15 * SECOND);
@@ -120,6 +128,7 @@ it("a dispute that has timed out is decided by a newcomer's proof that can be fe
 	const ann = node.trusted("ann");
 	node.author("newcomer").publish(prp(A), proof());
 	ann.publish(checked(A));
+
 	// The reservation of the responsible key keeps this node waiting until the timeout.
 	const bob = node.trusted("bob");
 	node.author("wrong").publish(prp(A, WRONG));

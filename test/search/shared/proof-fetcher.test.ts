@@ -44,28 +44,37 @@ function runFetcher(
 	for (const link of partners.keys()) {
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	}
+
 	const emit = (output: SharedOutput): void => {
 		if (output.type === "check-proof") outcomes.set(output.exponent, ["fetched", clock.now]);
 		if (output.type !== "send" || output.payload.msg_type !== "PIECE") return;
+
 		const { data: piece } = output.payload;
 		const [to] = output.to as [Partner];
 		const afterMs = partners[to.link]!(piece.hash);
 		const bytes = "x".repeat(afterMs === undefined ? 0 : base64Length(PROOF_PIECE_BYTES));
 		if (afterMs !== null) clock.after(afterMs ?? 1, () => fetcher.onPiece(clock.now, to, { ...piece, bytes }));
 	};
-	const onFailure = (now: number, exponent: number): void => void outcomes.set(exponent, ["failed", now]);
+
+	const onFailure = (now: number, exponent: number): void => {
+		outcomes.set(exponent, ["failed", now]);
+	};
+
 	const fetcher = new ProofFetcher({ emit, journals, options, random: () => 0 });
 	for (const each of proofs) fetcher.start(clock.now, each, onFailure);
+
 	while (clock.now < forMs) {
 		clock.runUntil(clock.now + TICK_MS);
 		fetcher.onTimer(clock.now);
 	}
+
 	return outcomes;
 }
 
 it("files that arrive slowly or never do not delay others", () => {
 	const late: FakePartner = (hash) => (hash === "proof 3" ? WANT_TIMEOUT_MS - 1 : undefined);
 	const silent: FakePartner = (hash) => (hash === "proof 5" ? null : undefined);
+
 	const honest: FakePartner = (hash) => (hash === "proof 7" ? 50 : undefined);
 	const outcomes = runFetcher([late, silent, honest], [3, 5, 7].map(proof), 60_000);
 	expect(outcomes.get(7)?.[0]).toBe("fetched");
@@ -97,18 +106,29 @@ function manualFetcher(partnerCount: number) {
 	for (let link = 0; link < partnerCount; link++) {
 		journals.partners.onHave(journals.partners.add({ link, peer: link }), { heads: [], forks: [] });
 	}
-	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, options, random: () => 0 });
+
+	const fetcher = new ProofFetcher({
+		emit: (output) => {
+			outputs.push(output);
+		},
+		journals,
+		options,
+		random: () => 0,
+	});
+
 	const requests = (): { to: Partner; hash: string; at: number }[] =>
 		outputs.flatMap((output) =>
 			output.type === "send" && output.payload.msg_type === "PIECE"
 				? { to: output.to[0]!, ...output.payload.data }
 				: [],
 		);
+
 	/** Answers the latest request, with a piece or with "I do not have it". */
 	const answer = (now: number, hasFile: boolean): void => {
 		const bytes = hasFile ? "x".repeat(base64Length(PROOF_PIECE_BYTES)) : "";
 		for (const { to, hash, at } of requests().slice(-1)) fetcher.onPiece(now, to, { hash, at, bytes });
 	};
+
 	return {
 		fetcher,
 		outputs,
@@ -125,6 +145,7 @@ it("a download continues from its last byte, with another partner or in a later 
 	for (const hasFile of [false, false]) answer(3, hasFile);
 	expect(requests().join(" ")).toBe("1,0 1,1 0,1 0,2 1,2 0,2");
 	expect(outputs.some(({ type }) => type === "drop-proof")).toBe(false);
+
 	fetcher.discard(proof(3).hash);
 	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash: proof(3).hash });
 });
@@ -134,6 +155,7 @@ it("a file from an earlier run is continued if it is still wanted, and deleted o
 	const files = [3, 5].map((exponent) => ({ hash: proof(exponent).hash, bytes: 7.5 * PROOF_PIECE_BYTES }));
 	fetcher.restore(files, (hash) => hash === proof(3).hash);
 	expect(outputs).toEqual([{ type: "drop-proof", hash: proof(5).hash }]);
+
 	fetcher.start(0, proof(3), ignore);
 	expect(requests()).toEqual([[0, 7]]);
 });
@@ -160,6 +182,7 @@ it.each([false, true])("requests stay within the link's rate limit; the partner 
 	const limit = new TokenBucket(0, PIECE_RATE);
 	const seconds = 10;
 	fetcher.start(0, { ...proof(3), bytes: 10 * BYTES }, ignore);
+
 	for (let now = 0, answered = 0; now < seconds * 1_000; now += 250) {
 		fetcher.onTimer(now);
 		for (; answered < requests().length; answered++) {
@@ -176,7 +199,15 @@ it("a complete file is checked only once, even if the partner sends a further, e
 	const journals = { partners: new Partners(new JournalTable("own")) };
 	const partner = journals.partners.add({ link: 0, peer: 0 });
 	journals.partners.onHave(partner, { heads: [], forks: [] });
-	const fetcher = new ProofFetcher({ emit: (output) => void outputs.push(output), journals, options, random: () => 0 });
+
+	const fetcher = new ProofFetcher({
+		emit: (output) => {
+			outputs.push(output);
+		},
+		journals,
+		options,
+		random: () => 0,
+	});
 	const { hash } = proof(3);
 	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES }, ignore);
 	fetcher.onPiece(1, partner, { hash, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) });
@@ -197,6 +228,7 @@ it("a complete file of an earlier run is checked without any partner, and is the
 	const { fetcher, outputs, requests } = manualFetcher(0);
 	const { hash } = proof(3);
 	fetcher.restore([{ hash, bytes: BYTES }], () => true);
+
 	fetcher.start(0, proof(3), ignore);
 	fetcher.finish(3);
 	fetcher.discard(hash);
@@ -217,9 +249,11 @@ it("each new source has 10 s for its first piece, and must then send 16 bytes a 
 	for (const hasFile of [true, false]) answer(5_000, hasFile);
 	for (const now of [14_999, 15_000]) fetcher.onTimer(now);
 	answer(20_000, true);
+
 	const end = 25_000 + PROOF_PIECE_BYTES / 16;
 	fetcher.onTimer(end);
 	expect(requests().join(" ")).toBe("3,0 3,1 2,1 1,1 1,2");
+
 	fetcher.onTimer(end + 1);
 	expect(requests().at(-1)).toEqual([0, 2]);
 });
@@ -232,8 +266,10 @@ it("an idle link allows only one burst, and the wait for its rate is not held ag
 	for (let piece = 0; piece < 45; piece++) answer(60_000, true);
 	fetcher.start(60_000, proof(5), ignore);
 	expect(requests()).toHaveLength(1 + 39);
+
 	fetcher.onTimer(61_000);
 	expect(fetcher.timerAt).toBe(Infinity);
+
 	fetcher.onTimer(71_000);
 	expect(requests().slice(40).join(" ")).toBe("0,39 0,0 0,39");
 });

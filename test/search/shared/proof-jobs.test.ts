@@ -31,6 +31,7 @@ describe("a proof that replaces a test", () => {
 		parts.tick(5 * SECOND);
 		parts.proofs.checkInsteadOfTest(C, "double-check");
 		parts.proofs.checkInsteadOfTest(D, "untrusted");
+
 		const next = [A, C, D].flatMap((exponent) => (parts.judge("holds", { exponent }), parts.tick()));
 		expect(next).toEqual([`ann ${C}`, `ann ${D}`, `ann ${B}`]);
 	});
@@ -53,9 +54,11 @@ describe("a proof that replaces a test", () => {
 		parts.restartProofs();
 		parts.evidence.checks.add(A, "double-check");
 		expect(parts.dueTests()).toEqual([]);
+
 		parts.tick(MINUTE - 1);
 		expect(parts.proofs.isBusy(parts.now)).toBe(true);
 		expect(parts.dueTests()).toEqual([]);
+
 		parts.tick(1);
 		expect(parts.proofs.isBusy(parts.now)).toBe(false);
 		expect(parts.dueTests()).toEqual([`double-check ${A}`]);
@@ -76,6 +79,7 @@ describe("a proof that replaces a test", () => {
 		parts.offer("eve");
 		parts.evidence.checks.add(A, "double-check");
 		expect(parts.dueTests()).toEqual([]);
+
 		parts.tick();
 		parts.judge("failed");
 		expect(parts.dueTests()).toEqual([`dispute ${A}`, `double-check ${A}`]);
@@ -87,6 +91,7 @@ describe("a proof that replaces a test", () => {
 		parts.offer("ann");
 		parts.evidence.checks.add(A, "double-check");
 		expect(parts.dueTests()).toEqual([]);
+
 		parts.tick();
 		parts.offer("dan");
 		parts.answer(false);
@@ -99,7 +104,10 @@ describe("a proof that replaces a test", () => {
 		["an unrelated key is rejected", true, (parts) => parts.reject("mal")],
 	])("may be that of a second untrusted key once %s: %s", ([, isUsed, act]) => {
 		const parts = newParts();
-		for (const name of ["eve", "bob"]) for (const exponent of [A, B]) parts.offer(name, exponent);
+		for (const name of ["eve", "bob"]) {
+			for (const exponent of [A, B]) parts.offer(name, exponent);
+		}
+
 		parts.proofs.checkInsteadOfTest(A, "double-check");
 		act(parts);
 		expect(parts.proofs.checkInsteadOfTest(A, "double-check")).toEqual(isUsed);
@@ -111,6 +119,7 @@ describe("a proof that replaces a test", () => {
 		parts.offer("ann");
 		parts.evidence.checks.add(A, "double-check");
 		expect(parts.dueTests()).toEqual([]);
+
 		parts.tick();
 		if (has) parts.publish("dan", prp(A));
 		parts.reject("ann");
@@ -233,6 +242,7 @@ describe("the turn of a node", () => {
 	] as const)("is not moved by a rejection (restart: %s)", ([restarts, seconds]) => {
 		const parts = newParts();
 		parts.offer("ann");
+
 		parts.publish("bob", prp(A));
 		parts.tick(3 * SECOND);
 		if (restarts) parts.restartProofs();
@@ -260,6 +270,7 @@ describe("the turn of a node", () => {
 		([first, power, isDoubleCheck, second, count]) => {
 			const parts = newParts(SLOW);
 			parts.offer(first, A, { power });
+
 			if (isDoubleCheck) parts.proofs.checkInsteadOfTest(A, "double-check");
 			parts.tick(5 * SECOND);
 			parts.answer(true);
@@ -279,6 +290,7 @@ describe("the turn of a node", () => {
 			const parts = newParts(seconds);
 			parts.working = times(count, (index) => `key${index}`);
 			parts.trust(...parts.working);
+
 			const turns = new ProofTurns(parts.dependencies);
 			for (const exponent of [A, B, C, D]) {
 				const [salt, place] = varies ? [fnv1a(parts.journal(prover).hash), exponent] : [0, 0];
@@ -361,6 +373,7 @@ describe("an offer", () => {
 				parts.evidence.knowledge.add(each, { kind: "PRP", exponent, res64: RIGHT, shift: 1 });
 			}
 		}
+
 		const notices = EXPONENTS.map((exponent, time) => ({
 			key,
 			time,

@@ -24,6 +24,7 @@ function start(stored: readonly Notice[] = [], agenda?: StoredAgenda) {
 			isFactor: () => false,
 		},
 	);
+
 	const journals = ["own", "trusted", "honest", "liar"].map((key) => ({ key, seq: 1, hash: "hash01", bytes: 100 }));
 	const restored = {
 		journals,
@@ -38,6 +39,7 @@ function start(stored: readonly Notice[] = [], agenda?: StoredAgenda) {
 	search.handle(NOW, { type: "start", restored });
 	search.handle(NOW, { type: "restored-records", records: { rows: new Uint32Array(0), finders: [], notices: stored } });
 	search.handle(NOW, { type: "loaded" });
+
 	const { reservations } = search.scheduler;
 	return {
 		reservations,
@@ -66,6 +68,7 @@ it.each([TRUSTED, HONEST])("after a restart, a backdated reservation does not sh
 	const backdated = notice(LIAR, NOW - 50 * DAY_MS);
 	expect(start([backdated, notice(key, NOW)]).holdersAt(NOW)).toEqual([key]);
 	expect(start([notice(key, NOW), backdated]).holdersAt(NOW)).toEqual([key]);
+
 	const { reservations, holdersAt } = start([backdated]);
 	reservations.onNotice(NOW, notice(key, NOW));
 	expect(holdersAt(NOW)).toEqual([key]);
@@ -75,6 +78,7 @@ it("neither a restart nor another key restarts the timeout", () => {
 	const notices = [notice(HONEST, NOW - 24 * DAY_MS), notice(LIAR, NOW)];
 	const before = start();
 	for (const each of notices) before.reservations.onNotice(1_000 * each.time, each);
+
 	const { holdersAt } = start(notices, before.stop());
 	expect(holdersAt(NOW)).toEqual([HONEST, LIAR]);
 	expect(holdersAt(NOW + 2 * DAY_MS)).toEqual([]);
@@ -131,6 +135,7 @@ it("of over 65,536 timeouts, those of the lowest 61,440 exponents that the searc
 	reservations.restore(
 		longAgo([forgotten, kept, ...needless, ...oddFrom(6_000_000, 61_439), ...oddFrom(8_000_000, 4_093)]),
 	);
+
 	const isRespected = (exponent: number): boolean => {
 		reservations.onNotice(NOW, notice(TRUSTED, NOW, exponent));
 		return reservations.rivalsOf(NOW, exponent).length > 0;
@@ -144,10 +149,12 @@ it("of over 65,536 timeouts, those of the lowest 61,440 exponents that the searc
 it("finished tests do not keep a large machine from reserving new ones", () => {
 	const node = new ScriptedNode({ from: 750_000, workers: 64, secondsPerTest: 15 });
 	node.pass(SECOND);
+
 	for (let round = 0; round < 2; round++) {
 		node.pass(15 * SECOND);
 		for (const exponent of node.tests) node.finish(exponent);
 	}
+
 	node.pass(5 * SECOND);
 	const reserved = node.shared.reservations.map(({ exponent }) => exponent);
 	expect(node.tests.filter((exponent) => !reserved.includes(exponent)).length).toBe(0);

@@ -23,14 +23,17 @@ it.for([false, true])("a dispute is decided by the proof on offer, not by a test
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: MONTHS.secondsPerTest });
 	node.partner().serveProofs([A], 9);
 	node.pass(SECOND);
+
 	const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 	ann.publish(...withProof(A, 9));
 	bob.publish(checked(A));
 	node.pass(10 * SECOND);
+
 	if (restarts) {
 		node.restart();
 		node.partner().serveProofs([A], 9);
 	}
+
 	node.pass(10 * SECOND);
 	node.author("faulty").publish(prp(A, WRONG));
 	node.pass(10 * SECOND);
@@ -43,10 +46,12 @@ it.for([false, true])(
 		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: MONTHS.secondsPerTest });
 		node.partner().serveProofs([A], 9);
 		node.pass(SECOND);
+
 		const [ann, bob] = [node.trusted("ann"), node.trusted("bob")];
 		ann.publish(...withProof(A, 9));
 		node.pass(20 * SECOND);
 		expect(work(node).proofChecks).toEqual([A]);
+
 		if (isCheckedElsewhere) bob.publish(checked(A));
 		node.restart({ loadsLate: true });
 		node.feed({ type: "files-found", saves: [], downloads: [proofIn(proof(A, 9))!] });
@@ -54,6 +59,7 @@ it.for([false, true])(
 		node.pass(10 * SECOND);
 		expect(work(node).proofChecks).toEqual([A]);
 		expect(node.of("drop-proof")).toEqual([]);
+
 		node.feed({ type: "proof-checked", exponent: A, verdict: { type: "holds", res64: String(prp(A)[2]) } });
 		expect(node.events("proof-verified")).toHaveLength(1);
 	},
@@ -67,6 +73,7 @@ it.for([false, true])("a listed composite in a leased block is not tested (resta
 	node.random = () => 0;
 	node.pass(SECOND);
 	expect(node.tests).toEqual([wanted]);
+
 	if (restarts) node.restart({ afterMs: MINUTE });
 	node.pass(SECOND);
 	node.finish(wanted);
@@ -79,12 +86,14 @@ it.for([false, true])("a long test far above a new --to waits for the range (it 
 	const secondsPerTest = (exponent: number): number => (exponent < HUNT ? 10 : MONTHS.secondsPerTest);
 	const node = new ScriptedNode({ from: HUNT, secondsPerTest, doubleCheck: 1 });
 	node.pass(SECOND);
+
 	if (isCheck) {
 		const [other] = openFrom(HUNT + 500_000, 1) as [number];
 		node.trusted("ann").publish(ll(other));
 		node.finish();
 		expect(node.core.isCheck(other)).toBe(true);
 	}
+
 	node.progress.set(node.tests[0]!, 0.1);
 	node.restart({ from: 300_000, to: 301_000 });
 	node.pass(MINUTE);
@@ -95,6 +104,7 @@ it.for([false, true])("after four double checks a node runs a test of its own (r
 	const node = new ScriptedNode({ ...MONTHS, doubleCheck: 1 });
 	node.pass(SECOND);
 	node.trusted("ann").publish(...openFrom(HUNT + 500_000, 12).map((exponent) => ll(exponent)));
+
 	const areChecks: boolean[] = [];
 	for (let count = 0; count < 8; count++) {
 		node.finish();
@@ -108,6 +118,7 @@ it.for([false, true])("after four double checks a node runs a test of its own (r
 it.for([0, 0.05])("--double-check %s decides whether a waiting double check is still done", (doubleCheck) => {
 	const node = new ScriptedNode({ ...MONTHS, doubleCheck: 1 });
 	node.pass(SECOND);
+
 	const [other] = openFrom(HUNT + 500_000, 1) as [number];
 	node.trusted("ann").publish(ll(other));
 	node.restart({ doubleCheck });
@@ -120,6 +131,7 @@ it.for([false, true])("a test that ends without a result is no longer reserved (
 	const node = new ScriptedNode(MONTHS);
 	node.pass(SECOND);
 	const [exponent] = node.tests as [number];
+
 	if (isDropped) {
 		// The owner changes the range, and deletes the files of the test.
 		node.restart({ from: HUNT + 1_000_000, loadsLate: true });
@@ -129,6 +141,7 @@ it.for([false, true])("a test that ends without a result is no longer reserved (
 		node.random = () => 0.1;
 		node.fail();
 	}
+
 	node.pass(MINUTE);
 	expect(node.tests).not.toContain(exponent);
 	expect(node.published.findLast(([reserved]) => reserved === exponent)).toEqual([exponent, "A"]);
@@ -139,11 +152,13 @@ it.for([false, true])("a double check by proof does not turn into a test (restar
 	node.partner().serveProofs([A], 7);
 	node.pass(SECOND);
 	node.trusted("ann").publish(...withProof(A, 7));
+
 	if (restarts) {
 		node.restart();
 		node.pass(2 * SECOND);
 		node.partner().serveProofs([A], 7);
 	}
+
 	node.pass(MINUTE);
 	expect(work(node)).toEqual({ tests: [], proofChecks: [A] });
 });
@@ -151,14 +166,17 @@ it.for([false, true])("a double check by proof does not turn into a test (restar
 it.for([false, true])("a newcomer's result is left alone for a while (it has published factors: %s)", (hasFactors) => {
 	const node = new ScriptedNode({ from: A, to: A, secondsPerTest: 1_800, searches: false });
 	node.partner().serveProofs([A], 7);
+
 	const ann = node.author("ann");
 	const factors: JournalRecord[] = [];
 	for (let exponent = 400_003; factors.length < (hasFactors ? 1_100 : 0); exponent += 4) {
 		if (isPrime(exponent) && isPrime(2 * exponent + 1)) factors.push([exponent, "F", `${2 * exponent + 1}`]);
 	}
+
 	for (let at = 0; at < factors.length; at += 100) ann.publish(...factors.slice(at, at + 100));
 	ann.publish(...withProof(A, 7));
 	expect(ann.trust).toBe("untrusted");
+
 	node.search();
 	expect(node.tests).toEqual([]);
 });
@@ -167,9 +185,11 @@ it.for([false, true])("a newcomer's result is left alone for a while (it has pub
 function fetchAtStart(node: ScriptedNode, name: string, record: JournalRecord, isEarly: boolean): void {
 	node.restart({ loadsLate: true });
 	if (!isEarly) node.load();
+
 	const author = node.author(name);
 	author.sign([record]);
 	node.carrier.have({ heads: [author.head] });
+
 	// A link that closes starts a round of requests.
 	node.partner().close();
 	if (isEarly) node.load();
@@ -190,6 +210,7 @@ it.for([false, true])("a prime that contradicts a stored residue is tested (arri
 it.for([false, true])("a copy of a wrong own residue rejects nobody (arrives while loading: %s)", (isEarly) => {
 	const node = new ScriptedNode(NO_WORK);
 	node.trusted("copier");
+
 	const honest = node.trusted("honest");
 	node.learn(A, WRONG);
 	fetchAtStart(node, "copier", ll(A, WRONG), isEarly);
@@ -202,6 +223,7 @@ it("restarts do not prolong a postponement after 256 residues far ahead", () => 
 	node.author("x").publish(...openFrom(100_000_000, 256).map((each) => ll(each, WRONG)), ll(OPEN[0]!, WRONG));
 	node.restart({ afterMs: 100 * DAY });
 	node.search();
+
 	const tested = Array.from({ length: 20 }, () => (node.pass(SECOND), node.finish()));
 	expect(tested).toContain(OPEN[0]);
 });
@@ -218,6 +240,7 @@ it("a run without workers keeps the waiting double checks, of which at most 256 
 	node.trusted("ann").publish(...OPEN.slice(0, 257).map((exponent) => ll(exponent)));
 	node.restart({ workers: 0 });
 	node.feed({ type: "stop" });
+
 	const { checks, failedProofs } = node.database.state.agenda!;
 	expect(checks).toHaveLength(256);
 	expect(failedProofs).toBeUndefined();
@@ -229,11 +252,13 @@ it("the pause after a dispute of untrusted keys outlasts a restart, and the end 
 		node.author(`right about ${exponent}`).publish(ll(exponent));
 		node.author(`wrong about ${exponent}`).publish(ll(exponent, WRONG));
 	};
+
 	dispute(A);
 	node.jump(SECOND);
 	node.finish();
 	node.finish(A);
 	node.restart();
+
 	node.pass(0);
 	node.trusted("ann").publish(ll(node.tests[0]!));
 	dispute(OPEN[1]!);
@@ -248,6 +273,7 @@ it("factored exponents do not displace the stored postponement of an open one", 
 	const last = exponents.find((p) => p > factored.at(-1))!;
 	const node = new ScriptedNode({ secondsPerTest: 3_600, searches: false });
 	expect(factored).toHaveLength(256);
+
 	node.author("newcomer").publish(...factored.map((p) => ll(p)));
 	node.author("importer").publish(...factored.map(factor));
 	node.author("newcomer").publish(ll(last));

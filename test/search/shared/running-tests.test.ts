@@ -19,6 +19,7 @@ function newNode(): (input: SharedInput) => SharedOutput[] {
 		shareDone: () => 0,
 		isFactor: () => false,
 	});
+
 	let now = 0;
 	const feed = (input: SharedInput): SharedOutput[] => search.handle((now += 500), input);
 	const restored = {
@@ -41,6 +42,7 @@ function publish(feed: (input: SharedInput) => SharedOutput[], exponent: number)
 	const heads = [[FINDER, 2, "second"]] as const;
 	feed({ type: "shared-message", from: PARTNER, message: { msg_type: "HAVE", data: { heads, forks: [] } } });
 	for (let timer = 0; timer < 10; timer++) feed({ type: "timer" });
+
 	const batch = {
 		key: FINDER,
 		seq: 2,
@@ -68,9 +70,11 @@ it("if a peer claims a prime that the search is testing, the search tests it aga
 		const feed = newNode();
 		const exponent = feed({ type: "search" }).find((output) => output.type === "test")!.exponent;
 		feed({ type: "claim-test-started", exponent });
+
 		const requests = requestsIn(publish(feed, exponent));
 		expect(requests).toContain(`cancel ${exponent}`);
 		expect(requests).not.toContain(`test ${exponent}`);
+
 		const outcome = isTested ? ({ kind: "LL", res64: "0".repeat(16), shift: 0 } as const) : null;
 		expect(requestsIn(feed({ type: "claim-tested", exponent, outcome }))).toEqual(isTested ? [] : [`test ${exponent}`]);
 	}

@@ -117,6 +117,7 @@ it("if two nodes test the same exponent, one that has nearly finished continues,
 		});
 	};
 	for (const key of KEYS) expect(keeps(key, 0.01)).toEqual([true, true]);
+
 	const justStarted = KEYS.map((key) => keeps(key, 0.001));
 	expect(justStarted.some(([first]) => first)).toBe(true);
 	expect(justStarted.some(([first]) => !first)).toBe(true);
@@ -127,6 +128,7 @@ it("a node that has given up a running test does not give up another after a mer
 	const searcher = new Searcher("own", { secondsPerTest: 30 });
 	const partner = searcher.connect(1);
 	searcher.feed({ type: "search" });
+
 	/** Other keys lease the block of the running test, some with a higher weight. */
 	const keepsBlock = (prefix: string): boolean => {
 		const block = searcher.blocks[0]!;
@@ -136,8 +138,10 @@ it("a node that has given up a running test does not give up another after a mer
 		}
 		return searcher.blocks.includes(block);
 	};
+
 	searcher.queueCheck(4_099);
 	expect(keepsBlock("one")).toBe(false);
+
 	searcher.feed({ type: "tested", exponent: 4_099, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
 	expect(keepsBlock("another")).toBe(true);
 });
@@ -157,6 +161,7 @@ it("a node whose test takes hours renews its lease rarely", () => {
 	searcher.feed({ type: "search" });
 	searcher.advance((MAX_LEASE_SECONDS * 1_000) / 2 - 1_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
+
 	searcher.advance(2_000);
 	expect(searcher.recipientsOf("own")).toHaveLength(1);
 });
@@ -174,6 +179,7 @@ it("a block that others hold and never finish is eventually taken, even if a dif
 		searcher.advance(25_000);
 	}
 	expect(searcher.blocks).toContain(held);
+
 	searcher.receive(
 		partner,
 		KEYS.map((key) => leaseOf(key, 100, [held])),

@@ -17,6 +17,7 @@ it("an idle search wants a timer about once a second, and none within 250 ms of 
 	const restored = { journals: [], forks: [], needsRecovery: false, unwritten: [], lease: null, known: [], wrong: [] };
 	search.handle(0, { type: "start", restored });
 	search.handle(0, { type: "loaded" });
+
 	const nextAfter = (now: number): number => {
 		search.handle(now, { type: "timer" });
 		return search.timerAt();
@@ -30,6 +31,7 @@ it("a node fetches what was announced while its database failed as soon as that 
 	node.author("ann").publish(ll(A));
 	node.pass(2 * SECOND);
 	expect(node.events("page-taken")).toEqual([]);
+
 	node.feed({ type: "storage", works: true });
 	expect(node.msUntil(() => node.events("page-taken").length > 0)).toBeLessThan(SECOND);
 });
@@ -64,6 +66,7 @@ it("the keys are reported in the order of their arrival, with the confirmed resu
 	const node = new ScriptedNode({ searches: false });
 	const [bob, eve] = [node.author("bob"), node.author("eve")];
 	bob.lease([A]);
+
 	const ann = node.trusted("ann");
 	eve.publish(ll(5_009));
 	expect(node.shared.keys.map(({ key, confirmed }) => [key, confirmed])).toEqual([
@@ -77,9 +80,11 @@ it("the keys are reported in the order of their arrival, with the confirmed resu
 it("of over 4,096 claimed primes, 256 are forgotten: first those without a holder, last those with a trusted one", () => {
 	const { evidence, finders, journals } = newSearch();
 	evidence.review.trustUnchecked([journals.table.admit(0, "trusted")!.number]);
+
 	const holdersOf = (index: number): string[] => (index === 0 ? ["trusted"] : index < 4_000 ? ["untrusted"] : []);
 	finders.restoreWitnessed(times(4_096, (index) => ({ exponent: 10_000 + index, keys: holdersOf(index) })));
 	finders.onPrimeClaimed(0, A);
+
 	// 97 have no holder.
 	const scores = [0, 159, 160].map((index) => finders.scoreOf(10_000 + index, holdersOf(index)[0]!));
 	expect(scores).toEqual([12, 0, 6]);

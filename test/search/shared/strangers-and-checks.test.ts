@@ -19,10 +19,12 @@ test("a restart does not end the pause between two disputes", () => {
 	const exponents = OPEN.slice(0, 16);
 	node.trusted("ann").publish(...exponents.map((exponent) => ll(exponent)));
 	for (const exponent of exponents) node.author(`eve ${exponent}`).publish(ll(exponent, WRONG));
+
 	const wasCheck = times(16, () => {
 		node.restart({ searches: true });
 		node.pass(3 * SECOND);
 		node.jump(DAY);
+
 		const isCheck = node.core.isCheck(node.tests[0]!);
 		node.finish();
 		return isCheck;
@@ -37,6 +39,7 @@ test("short checks of untrusted keys do not replace long double checks", () => {
 	node.author("eve").publish(...openFrom(6_000, 3).map((exponent) => ll(exponent)));
 	node.pass(11 * SECOND);
 	expect(finishAll(node)).toBe(3);
+
 	node.random = () => 0;
 	ann.publish(...OPEN.slice(0, 10).map((exponent) => ll(exponent)));
 	node.pass(2 * SECOND);
@@ -49,8 +52,10 @@ test("a check that has become too long does not keep a newcomer from being trust
 	node.author("bob").publish(...openFrom(800_000, 3).map((exponent) => ll(exponent)));
 	farSeconds = 65;
 	node.pass(5 * MINUTE);
+
 	const ann = node.author("ann");
 	ann.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
+
 	for (let minute = 0; minute < 60; minute++) {
 		node.jump(MINUTE);
 		finishAll(node);
@@ -64,6 +69,7 @@ test("after a node's own mistake, the rejection of one key leaves the others tru
 	const eve = node.author("eve");
 	for (const author of [ann, eve]) author.publish(...OPEN.slice(0, 3).map((exponent) => ll(exponent)));
 	node.pass(6 * SECOND);
+
 	const factored = FACTORABLE.at(-1);
 	node.learn(factored, "0000000000000000");
 	ann.publish(factor(factored));
@@ -76,6 +82,7 @@ test("after a node's own mistake, the rejection of one key leaves the others tru
 test("a long double check is dropped if a factor arrives before it starts", () => {
 	const node = new ScriptedNode({ doubleCheck: 1, secondsPerTest: 30 * SECONDS_PER_DAY });
 	node.pass(2 * SECOND);
+
 	const ann = node.trusted("ann");
 	const exponent = FACTORABLE.find((each) => !node.running.has(each))!;
 	ann.publish(ll(exponent));
@@ -106,10 +113,12 @@ function work(node: ScriptedNode, ms: number): number[] {
 test("false results of 10 new keys do not save a trusted key its double checks", () => {
 	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 / 20 });
 	const ann = node.trusted("ann");
+
 	for (let key = 0; key < 10; key++) {
 		node.author(`new ${key}`).publish(...OPEN.slice(3 * key, 3 * key + 3).map((exponent) => ll(exponent, WRONG)));
 	}
 	work(node, HOUR);
+
 	// One in 20 is drawn.
 	let draws = 0;
 	node.random = () => (++draws % 20) / 20;
@@ -121,10 +130,12 @@ test("false results of 10 new keys do not save a trusted key its double checks",
 test("a dispute among trusted keys does not wait behind those of untrusted keys", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const [ann, bob, eve] = [node.trusted("ann"), node.trusted("bob"), node.trusted("eve")];
+
 	for (const exponent of OPEN.slice(1, 21)) {
 		node.author(`a ${exponent}`).publish(ll(exponent, WRONG));
 		node.author(`b ${exponent}`).publish(ll(exponent, "00000000DEADBEE0"));
 	}
+
 	for (const liar of [bob, eve]) liar.publish(ll(OPEN[0]!, WRONG));
 	ann.publish(ll(OPEN[0]!));
 	expect(work(node, HOUR).indexOf(OPEN[0]!)).toBeOneOf([0, 1]);

@@ -16,9 +16,11 @@ it("a node without peers is done with its last test, and reports that once", () 
 	const node = lastTest();
 	expect(node.core.isDone).toBe(false);
 	expect(node.events("range-settled")).toEqual([]);
+
 	node.finish();
 	expect(node.core.isDone).toBe(true);
 	expect(node.published).toHaveLength(1);
+
 	node.pass(2 * SECOND);
 	expect(node.events("range-settled")).toEqual([{ from: A, to: A }]);
 });
@@ -28,12 +30,16 @@ it("a node that starts with a finished range gives its peers 10 s to connect and
 	node.finish();
 	node.restart({ peers: ["203.0.113.7:5001"] });
 	expect(node.msUntil(() => node.core.isDone)).toBe(10 * SECOND);
+
 	node.restart();
 	node.pass(0);
+
 	const ann = node.partner();
 	expect(node.core.isDone).toBe(false);
+
 	ann.send("WANT", [[node.key, 1, 1]]);
 	expect(node.core.isDone).toBe(true);
+
 	const idle = new ScriptedNode({ ...NO_WORK, peers: ["203.0.113.7:5001"] });
 	idle.pass(0);
 	expect(idle.core.isDone).toBe(true);
@@ -45,6 +51,7 @@ it("a node that dials nobody waits for a first partner only if it has the journa
 	node.restart();
 	node.pass(0);
 	expect(node.core.isDone).toBe(true);
+
 	node.author("ann").publish(ll(B));
 	node.restart();
 	expect(node.msUntil(() => node.core.isDone)).toBe(10 * SECOND);
@@ -55,6 +62,7 @@ it("a node is not done before it has loaded its results", () => {
 	node.jump(SECOND);
 	expect(node.core.isDone).toBe(false);
 	expect(node.events("range-settled")).toEqual([]);
+
 	node.load();
 	expect(node.core.isDone).toBe(true);
 });
@@ -66,14 +74,18 @@ it("a node gives up its lease, sends its checksum at once, and waits until its p
 	node.finish();
 	expect(ann.got("LEASE").at(-1)?.data).toMatchObject([{ cells: [] }]);
 	expect(node.msUntil(() => ann.got("HAVE").length > 0)).toBeLessThanOrEqual(250);
+
 	ann.send("WANT", [[node.key, 1, 1]]);
 	expect(node.core.isDone).toBe(false);
+
 	bob.have({ sum: bob.got("HAVE")[0]!.data.sum });
 	expect(node.core.isDone).toBe(true);
 });
 
 const REASONS: Record<string, (node: ScriptedNode) => void> = {
-	"a partner that lacks its results": (node) => void node.partner(),
+	"a partner that lacks its results": (node) => {
+		node.partner();
+	},
 	"a key that holds a lease": (node) => {
 		node.author("ann").lease([B], 600);
 		node.carrier.close();
@@ -107,13 +119,16 @@ it("a node stays for the second run of its prime, unless that keeps failing or i
 		times(7, () => node.jump(10 * SECOND));
 		return node.core.isDone;
 	};
+
 	node.pass(0);
 	node.finish(216_091, { kind: "PRP", isUnconfirmed: true });
 	expect(isDoneLater()).toBe(false);
+
 	node.fail();
 	node.jump(10 * MINUTE);
 	node.fail();
 	expect(isDoneLater()).toBe(true);
+
 	node.restart({ workers: 0 });
 	expect(isDoneLater()).toBe(true);
 });
@@ -123,6 +138,7 @@ it("a node without workers does not stay for a prime that a majority has overrul
 	node.author("ann").publish(ll(216_091));
 	for (const name of ["bob", "cy"]) node.author(name).publish(ll(216_091, WRONG));
 	expect(node.events("range-settled")).toHaveLength(1);
+
 	times(7, () => node.jump(10 * SECOND));
 	expect(node.core.isDone).toBe(true);
 });
@@ -134,8 +150,10 @@ it("a node waits for the batches that a partner has announced", () => {
 	ann.sign();
 	partner.have({ heads: [ann.head] });
 	expect(node.core.isDone).toBe(false);
+
 	node.pass(SECOND);
 	expect(node.core.isDone).toBe(false);
+
 	partner.send("RESULT", ann.batches);
 	expect(node.core.isDone).toBe(true);
 });
@@ -148,6 +166,7 @@ it("a node does not report the end, or exit, while a result waits to be signed",
 	expect(node.core.unpublishedRecords).toBe(1);
 	expect(node.core.isDone).toBe(false);
 	expect(node.events("range-settled")).toEqual([]);
+
 	node.pass(SECOND);
 	expect(node.events("range-settled")).toHaveLength(1);
 });
@@ -157,6 +176,7 @@ it("a node is no longer done if an exponent is open again", () => {
 	node.author("eve").publish(ll(A));
 	node.jump(MINUTE);
 	expect(node.core.isDone).toBe(true);
+
 	node.author("eve").publish(LIE);
 	expect(node.core.isDone).toBe(false);
 });
@@ -164,6 +184,7 @@ it("a node is no longer done if an exponent is open again", () => {
 it("a node whose journal has forked does not exit", () => {
 	const node = lastTest();
 	node.finish();
+
 	node.author("own").fork();
 	node.jump(2 * MINUTE);
 	expect(node.core.isDone).toBe(false);
@@ -182,16 +203,19 @@ it("a node stays for its last proof, however many of its earlier ones are unchec
 	const node = new ScriptedNode({ from: 4_096, to: 24_000, secondsPerTest: 1 });
 	node.partner();
 	node.pass(SECOND);
+
 	const finish = (): number =>
 		node.finish(node.tests[0], { kind: "PRP", res64: WRONG, proof: { power: 5, bytes: 1_000, hash: keyOf("proof") } });
 	for (let count = 0; count < 1_024; count++) {
 		node.msUntil(() => node.tests.length > 0);
 		finish();
 	}
+
 	node.pass(2 * MINUTE);
 	while (node.msUntil(() => node.tests.length > 0, node.shared.frontier === null ? 0 : MINUTE) < Infinity) finish();
 	node.carrier.send("WANT", [[node.key, 1, 1]]);
 	node.pass(SECOND);
+
 	const own = node.stores("batches").at(-1).change.batches.at(-1);
 	node.carrier.have({ heads: [[node.key, own.batch.seq, own.hash.slice(0, 6)]] });
 	node.pass(10 * SECOND);
@@ -211,6 +235,7 @@ it("a node waits 10 s for its only partner if their link ends before its last re
 it("a node waits for its only partner if their link ends a second before its last result", () => {
 	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]! });
 	const peer = node.partner();
+
 	node.pass(9 * SECOND);
 	peer.close();
 	node.pass(SECOND);
@@ -245,10 +270,12 @@ it("a node does not leave while it tests a trusted key's prime that a majority h
 	node.search();
 	node.pass(5 * SECOND);
 	expect(node.tests).toEqual([216_091]);
+
 	cy.publish(ll(216_091, WRONG));
 	node.pass(2 * MINUTE);
 	expect(node.tests).toEqual([216_091]);
 	expect(node.core.isDone).toBe(false);
+
 	node.finish();
 	node.pass(2 * MINUTE);
 	if (node.tests.length > 0) node.finish();
@@ -276,6 +303,7 @@ it.for([false, true])("a range is not done while a prime is overruled (third LL 
 	});
 	const [ann, bob, cy, dee] = ["ann", "bob", "cy", "dee"].map((name) => node.trusted(name));
 	ann!.publish(ll(216_091, PRIME_RESIDUE));
+
 	if (hasThird) bob!.publish(ll(216_091, WRONG));
 	cy!.publish(prp(216_091, WRONG));
 	dee!.publish(prp(216_091, WRONG));
@@ -290,6 +318,7 @@ it("a restarted node does not exit before it has tested a prime of its range", (
 	node.random = () => 0.99;
 	node.restart();
 	ann.publish(ll(216_091));
+
 	const own = node.database.journals.find(({ key }) => key === node.key)!;
 	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
 	node.pass(SECOND);
@@ -302,10 +331,12 @@ it("Sleep does not make a node exit that has yet to test a prime of its range", 
 	const node = new ScriptedNode(NO_WORK);
 	const ann = node.trusted("ann");
 	ann.publish(ll(216_091));
+
 	const own = node.database.journals.find(({ key }) => key === node.key)!;
 	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
 	expect(node.tests).toEqual([216_091]);
 	expect(node.core.isDone).toBe(false);
+
 	node.feed({ type: "sleep" });
 	expect(node.core.isDone).toBe(false);
 });
@@ -316,6 +347,7 @@ it("the time asleep does not count as the wait for a partner that lacks the last
 	node.pass(SECOND);
 	node.finish();
 	node.feed({ type: "sleep" });
+
 	node.now += 10 * SECOND;
 	partner.close();
 	node.now += HOUR;
@@ -333,6 +365,7 @@ it("a node sends the batches that Sleep has held back before it exits", () => {
 	node.delayed.add("read-batches");
 	partner.send("WANT", [[node.key, 1, 8]]);
 	expect(node.core.isDone).toBe(false);
+
 	node.feed({ type: "sleep" });
 	node.release();
 	node.feed({ type: "wake-up" });
@@ -350,6 +383,7 @@ it("a node asks a partner whether its last batch has arrived, since that may giv
 	node.clear();
 	node.pass(2 * SECOND);
 	expect(node.core.isDone).toBe(false);
+
 	ann.have({ heads: ann.got("HAVE").at(-1).data.heads });
 	expect(node.core.isDone).toBe(true);
 	expect(node.core.deliveredSeq).toBe(1);
@@ -358,6 +392,7 @@ it("a node asks a partner whether its last batch has arrived, since that may giv
 it("a batch that was sent but never confirmed does not count as delivered", () => {
 	const node = lastTest();
 	const ann = node.partner({ sum: 1 });
+
 	node.finish();
 	ann.send("WANT", [[node.key, 1, 1]]);
 	node.pass(SECOND);
@@ -371,6 +406,7 @@ it("a node announces its last batch before it gives up its lease", () => {
 	node.partner();
 	node.clear();
 	node.finish();
+
 	const sent = node.of("send").map(({ message }) => message);
 	expect(sent).toMatchObject([
 		{ msg_type: "HAVE", data: { heads: [[node.key, 1, expect.any(String)]] } },

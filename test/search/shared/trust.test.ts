@@ -16,6 +16,7 @@ describe("a key", () => {
 		ann.publish(ll(B), ll(C));
 		expect(bob.status).toEqual({ key: bob.key, trust: "untrusted", batches: 1, records: 4, confirmed: 2 });
 		expect(node.core.isResolved(A)).toBe(false);
+
 		node.clear();
 		ann.publish(ll(D));
 		expect(bob.status).toMatchObject({ trust: "trusted", confirmed: 0 });
@@ -34,17 +35,21 @@ describe("a key", () => {
 		const node = new ScriptedNode({ searches: false });
 		const [ann, bob, eve] = [node.trusted("ann"), node.author("bob"), node.author("eve")];
 		const dan = node.trusted("dan");
+
 		eve.publish(ll(D), ll(E), ll(F));
 		bob.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
 		ann.publish(ll(A), ll(B), ll(C));
 		expect(bob.trust).toBe("trusted");
 		expect(eve.trust).toBe("trusted");
 		expect(node.core.isResolved(F)).toBe(true);
+
 		node.pass(SECOND);
 		ann.publish(LIE);
+
 		const trust = () => ({ ann: ann.trust, bob: bob.trust, eve: eve.trust, dan: dan.trust });
 		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
 		expect(node.core.isResolved(F)).toBe(false);
+
 		node.restart({ isCrash: true });
 		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
 		expect(node.core.isResolved(F)).toBe(false);
@@ -55,11 +60,13 @@ describe("a key", () => {
 		const [ann, exponent] = [node.author("ann"), FACTORABLE[1]!];
 		ann.publish(factor(exponent));
 		expect(node.core.isResolved(exponent)).toBe(true);
+
 		ann.publish(LIE, factor(FACTORABLE[2]!), LIE);
 		expect(node.events("factor-refused")).toEqual([{ key: ann.key, exponent: LIE[0] }]);
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-factor", exponent: LIE[0] }]);
 		expect(ann.status!.records).toBe(1);
 		expect(node.core.isResolved(exponent)).toBe(false);
+
 		node.restart({ isCrash: true });
 		expect(ann.trust).toBe("rejected");
 		expect(node.core.isResolved(exponent)).toBe(false);
@@ -94,6 +101,7 @@ describe("a key", () => {
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "two-histories", exponent: null }]);
 		expect(ann.trust).toBe("forked");
 		expect(node.core.isResolved(A)).toBe(false);
+
 		node.restart({ isCrash: true });
 		expect(ann.trust).toBe("forked");
 		expect(node.core.isResolved(A)).toBe(false);
@@ -104,16 +112,19 @@ describe("a key", () => {
 		const [ann, eve] = [node.author("ann"), node.author("eve")];
 		ann.publish(ll(A));
 		eve.publish(ll(B));
+
 		node.restart();
 		eve.publish(LIE);
 		node.pass(SECOND);
 		expect(ann.trust).toBe("trusted");
 		expect(node.core.isResolved(A)).toBe(true);
 		expect(node.core.isResolved(B)).toBe(false);
+
 		node.restart();
 		expect(ann.trust).toBe("trusted");
 		expect(eve.trust).toBe("rejected");
 		expect(node.core.isResolved(B)).toBe(false);
+
 		node.restart({ workers: 1 });
 		expect(ann.trust).toBe("untrusted");
 		expect(eve.trust).toBe("rejected");
@@ -128,10 +139,13 @@ describe("a key", () => {
 		const ann = node.trusted("ann");
 		act(node);
 		expect(node.stores("standing").map(({ change }) => change.standing)).toEqual([{ known: [ann.key], wrong: [] }]);
+
 		node.pass(2 * SECOND);
 		expect(node.stores("standing")).toHaveLength(1);
+
 		node.restart({ loadsLate: true });
 		expect(ann.trust).toBe("trusted");
+
 		node.load();
 		node.pass(2 * SECOND);
 		expect(node.stores("standing")).toEqual([]);
@@ -152,6 +166,7 @@ describe("a key", () => {
 		const useful = (): object[] => node.of("link-quality").filter(({ quality }) => quality.kind === "useful");
 		node.author("eve").publish(ll(A));
 		expect(useful()).toEqual([]);
+
 		node.trusted("ann");
 		expect(useful()).toMatchObject([{ link: node.carrier.link }]);
 	});
@@ -172,6 +187,7 @@ it("residues below the exponent 4,096 are ignored, also after a restart, but fac
 	const ann = node.author("ann");
 	ann.publish(ll(4_093), ll(4_096), [11, "F", "23"]);
 	expect(ann.status!.records).toBe(2);
+
 	node.restart();
 	expect(ann.status!.records).toBe(2);
 });
@@ -184,6 +200,7 @@ describe("the result of an untrusted key", () => {
 		const node = new ScriptedNode({ ...options, to: A, secondsPerTest: 60 });
 		node.author("ann").publish(ll(A), ll(B), ll(C));
 		const publishedAt = node.now;
+
 		// With so many trusted keys, the node leaves the checks to others.
 		for (const other of times(4, (index) => node.trusted(`other ${index}`))) other.lease([D], 3_600);
 		node.random = () => 0.9;
@@ -212,6 +229,7 @@ describe("the result of an untrusted key", () => {
 		node.author("ann").publish(ll(300_149), ll(300_151), ll(A));
 		expect(node.tests).toEqual([300_149]);
 		expect(node.blocks).toEqual([300_144]);
+
 		node.finish();
 		expect(node.tests).toEqual([]);
 	});
@@ -244,7 +262,9 @@ describe("the number of trusted keys", () => {
 	/** Keys from 1 up that have copied three results of this node. */
 	function copiers(count: number): Trust {
 		const trust = new Trust();
-		for (let key = 1; key <= count; key++) for (const exponent of [A, B, C]) trust.addAgreement(key, OWN, exponent);
+		for (let key = 1; key <= count; key++) {
+			for (const exponent of [A, B, C]) trust.addAgreement(key, OWN, exponent);
+		}
 		return trust;
 	}
 
@@ -283,8 +303,10 @@ describe("the number of trusted keys", () => {
 		trust.reject(17);
 		for (const key of [17, 18]) trust.forget(key);
 		expect([17, 18].map((key) => [trust.levelOf(key), trust.confirmed(key)])).toEqual(times(2, () => ["untrusted", 0]));
+
 		trust.addAgreement(18, OWN, D);
 		expect(trust.confirmed(18)).toBe(1);
+
 		trust.addAgreement(19, 20, A);
 		trust.forget(19);
 		trust.trustUnchecked(19);
@@ -317,6 +339,7 @@ describe("a result that many keys share", () => {
 		const trust = new Trust();
 		const trusted = times(9, (index) => index + 1);
 		for (const key of trusted) trust.trustUnchecked(key);
+
 		trust.addAgreements(
 			50,
 			times(20, (index) => 100 + index),
@@ -327,6 +350,7 @@ describe("a result that many keys share", () => {
 		for (const key of trusted.slice(0, 7)) trust.reject(key);
 		expect(confirmed(trust, 20)).toBe(8);
 		expect(trust.confirmed(51)).toBe(1);
+
 		trust.reject(8);
 		expect(trust.confirmed(51)).toBe(0);
 	});
@@ -334,6 +358,7 @@ describe("a result that many keys share", () => {
 	it("counts as checked only if this node has repeated it, even if the keys are rejected", () => {
 		const trust = new Trust();
 		trust.reject(1);
+
 		for (const [later, earlier, exponent] of [
 			[OWN, [1], A],
 			[OWN, [], B],
@@ -341,6 +366,7 @@ describe("a result that many keys share", () => {
 		] as const) {
 			trust.addAgreements(later, earlier, exponent);
 		}
+
 		expect(trust.hasChecked(A)).toBe(true);
 		expect(trust.hasChecked(B)).toBe(false);
 		expect(trust.hasChecked(C)).toBe(false);
@@ -352,6 +378,7 @@ it("a restart after a suspension does not shorten a postponement", () => {
 	node.clockLagMs = DAY;
 	node.author("stranger").publish(...OPEN.slice(0, 100).map((exponent) => ll(exponent)));
 	node.pass(2 * SECOND);
+
 	// A new process starts with Unix time.
 	node.feed({ type: "stop" });
 	node.clockLagMs = 0;
@@ -374,6 +401,7 @@ it("an untrusted key's results cancel no test if it is rejected by the batch tha
 	const node = new ScriptedNode({ from: OPEN[0]!, to: OPEN[0]!, secondsPerTest: 1e5 });
 	const own = [5_009, 5_023, 5_059];
 	for (const exponent of own) node.learn(exponent);
+
 	node.pass(10 * SECOND);
 	node.progress.set(OPEN[0]!, 0.9);
 	node.author("x").publish(ll(OPEN[0]!, WRONG), ...own.map((each) => ll(each)), LIE);
@@ -394,9 +422,11 @@ it("a key that waits for room is trusted when a rejection makes room", () => {
 	const exponents = OPEN.slice(0, 3);
 	for (const exponent of exponents) node.learn(exponent);
 	node.pass(10 * SECOND);
+
 	const keys = times(17, (index) => node.author(`key ${index}`));
 	for (const key of keys) key.publish(...exponents.map((exponent) => ll(exponent)));
 	expect(keys[16]!.trust).toBe("untrusted");
+
 	keys[0]!.publish(LIE);
 	expect(keys[16]!.trust).toBe("trusted");
 });

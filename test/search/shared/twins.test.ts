@@ -51,6 +51,7 @@ class Twin {
 				node.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
 			}
 		}
+
 		return {
 			tests: EXPONENTS.filter((exponent) => node.running.has(exponent)),
 			proofsChecked: this.#proofsChecked.toSorted((a, b) => a - b),
@@ -68,11 +69,20 @@ class Twin {
 
 function drawEvent(random: SeededRandom): [name: string, happen: (node: ScriptedNode) => void] {
 	const kind = random.pick(["record", "record", "record", "result", "time"]);
-	if (kind === "result") return [kind, (node) => void (node.tests.length > 0 && node.finish(Math.min(...node.tests)))];
+	if (kind === "result") {
+		return [
+			kind,
+			(node) => {
+				if (node.tests.length > 0) node.finish(Math.min(...node.tests));
+			},
+		];
+	}
+
 	if (kind === "time") {
 		const days = random.pick([1, 30, 200]);
 		return [`${days} days`, (node) => times(3, () => node.jump((days * DAY) / 3))];
 	}
+
 	const [name, what, exponent] = [random.pick(NAMES), random.pick(Object.keys(RECORDS)), random.pick(EXPONENTS)];
 	return [`${name}: ${what} ${exponent}`, (node) => node.author(name).publish(...RECORDS[what]!(exponent))];
 }
@@ -91,12 +101,14 @@ it.for(seedsOf([1, 2, 3, 19, 45], [1, 2, 3, 19, 45], 45))(
 			isListedComposite: (exponent: number) => exponent === listed,
 		};
 		const [steady, restarted] = [new Twin(options), new Twin(options)];
+
 		const history = [JSON.stringify({ ...options, listed })];
 		for (let step = 0; step < 15; step++) {
 			const [name, happen] = drawEvent(random);
 			history.push(name);
 			for (const { node } of [steady, restarted]) happen(node);
 			expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
+
 			restarted.restart();
 			expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
 		}

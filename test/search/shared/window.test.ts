@@ -47,6 +47,7 @@ it("after a restart it expects to need as many blocks as it had", () => {
 	const node = new Chooser();
 	node.window();
 	node.finish();
+
 	const { length } = node.stores("lease").at(-1).change.lease!.cells;
 	node.restart({ afterMs: 10 * MINUTE, workers: 3 });
 	expect(length).toBe(2);
@@ -130,6 +131,7 @@ it.for([
 		const node = new Chooser();
 		const ann = trust === "trusted" ? node.trusted("ann") : node.author("ann");
 		node.window();
+
 		const held = BLOCKS.filter((block) => !node.blocks.includes(block)).slice(0, 13);
 		ann.lease(held);
 		expect(node.window().filter((block) => held.includes(block))).toHaveLength(count);
@@ -144,8 +146,10 @@ it("a block that others have held for 10 minutes and 100 tests is free, and is n
 	node.window();
 	node.jump(10 * MINUTE + 100 * 20 * SECOND);
 	expect(node.window()).not.toContain(BLOCKS[0]);
+
 	node.jump(1);
 	expect(node.window()).toContain(BLOCKS[0]);
+
 	node.jump(MINUTE);
 	while (!node.running.has(OPEN[0]!)) node.window();
 	times(2, () => ann.lease([BLOCKS[0]!], 3_600));

@@ -61,6 +61,7 @@ describe("a node that has verified a prime", () => {
 		const node = online(MINUTE);
 		const greedy = node.trusted("greedy");
 		greedy.lease([...times(20, (index) => 200_000 + 8 * index), PRIME]);
+
 		const names = times(5, (index) => `key ${index}`);
 		for (const author of [...names.map((name) => node.author(name)), node.trusted("late")]) author.lease([PRIME]);
 		node.carrier.send("PRIME", PRIME);
@@ -72,6 +73,7 @@ describe("a node that has verified a prime", () => {
 		const node = online(MINUTE);
 		node.trusted("bob").lease([PRIME]);
 		node.author("bob").publish(ll(PRIME));
+
 		// Claims of untrusted keys do not displace it.
 		const others = times(16, (index) => 200_000 + 8 * index);
 		node.author("eve").lease(others);
@@ -80,6 +82,7 @@ describe("a node that has verified a prime", () => {
 		node.restart({ isCrash });
 		node.learn(PRIME);
 		expect(statements(node)).toEqual([says("bob")]);
+
 		node.pass(SECOND);
 		expect(node.database.state.agenda!.witnessed).toHaveLength(15);
 	});
@@ -222,10 +225,14 @@ describe("the credit goes", () => {
 	])("to %s", ([, expected, said]) => {
 		const node = new ScriptedNode({ searches: false, secondsPerTest: 100 });
 		const names = [...new Set([...Object.keys(said), ...Object.values(said).flat()])];
-		for (const name of names) if (/^[A-Z]/.test(name)) node.trusted(name);
+		for (const name of names) {
+			if (/^[A-Z]/.test(name)) node.trusted(name);
+		}
+
 		for (const [name, named] of Object.entries(said)) node.author(name).publish(says(...named));
 		const claimants = ["ann", "bob"].map((name) => names.find((each) => each.toLowerCase() === name) ?? name);
 		expect(winner(node, ...claimants)).toBe(expected);
+
 		node.feed({ type: "reset" });
 		node.restart();
 		expect(winner(node, ...claimants)).toBe(expected);
@@ -247,6 +254,7 @@ it("repeating the test of a prime for a dispute does not make the node its finde
 	node.pass(0);
 	node.connect().send("PRIME", PRIME);
 	node.learn(PRIME, PRIME_RESIDUE);
+
 	node.author("bob").publish(ll(PRIME, WRONG));
 	node.pass(3 * MINUTE);
 	node.finish(PRIME);
@@ -259,12 +267,14 @@ it("the C record of an own prime is written once, although a dispute repeats its
 	const node = new ScriptedNode({ from: PRIME, to: PRIME });
 	const peer = node.partner();
 	node.pass(0);
+
 	node.finish(PRIME);
 	node.pass(10 * SECOND);
 	node.author("bob").publish(ll(PRIME, WRONG));
 	node.pass(3 * MINUTE);
 	node.finish(PRIME);
 	node.pass(10 * SECOND);
+
 	const announced = peer.got("PRIME").filter(({ data, ttl }) => data === PRIME && ttl > 0);
 	expect(announced).toHaveLength(1);
 	expect(statements(node)).toHaveLength(1);
@@ -278,6 +288,7 @@ it("a finder gets its credit back when the witnesses' records arrive after a riv
 	rival.publish(ll(PRIME), [PRIME, "C", rival.key]);
 	node.carrier.sendSigned(PRIME, rival.key, { msg_originator: 4_000, ttl: 1 });
 	expect(node.core.status().largest.finder).toBe(4_000);
+
 	witness.publish([PRIME, "C", node.key]);
 	node.pass(2 * MINUTE);
 	expect(node.core.status().largest.finder).toBe(5_000);
@@ -288,12 +299,16 @@ it.for(["Sleep", "a suspension"])("a node is no witness of a prime right after %
 	const ann = node.trusted("ann");
 	node.pass(2 * MINUTE);
 	ann.lease([PRIME]);
+
 	if (cause === "Sleep") {
 		node.feed({ type: "sleep" });
 		node.now += 8 * SECOND;
 		node.feed({ type: "wake-up" });
 		node.pass(SECOND);
-	} else node.clockLagMs += HOUR;
+	} else {
+		node.clockLagMs += HOUR;
+	}
+
 	node.carrier.send("PRIME", PRIME);
 	node.learn(PRIME);
 	node.pass(10 * SECOND);
@@ -306,6 +321,7 @@ it("a rejected key's record about itself does not win the credit", () => {
 	eve.publish([PRIME, "C", eve.key]);
 	eve.publish(LIE);
 	expect(eve.trust).not.toBe("untrusted");
+
 	node.carrier.sendSigned(PRIME, ann.key, { msg_originator: 7_001 });
 	node.learn(PRIME);
 	node.carrier.sendSigned(PRIME, eve.key, { msg_originator: 7_002 });
@@ -315,10 +331,12 @@ it("a rejected key's record about itself does not win the credit", () => {
 it("refuted PRIMEs do not make a witness forget a finder in a restart", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: (exponent) => (exponent < 100_000 ? 1 : 600) });
 	node.partner();
+
 	const bob = node.trusted("bob");
 	node.pass(2 * MINUTE);
 	bob.lease([PRIME, 200_000, 200_008]);
 	bob.publish(ll(PRIME));
+
 	const stranger = node.connect();
 	for (const index of times(16, (each) => each)) stranger.send("PRIME", 200_000 + index, { msg_originator: 7 });
 	node.pass(SECOND);

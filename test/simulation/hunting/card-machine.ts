@@ -63,10 +63,13 @@ export class CardMachine implements MachineEngine {
 			busyMs: 0,
 			isBroken: false,
 		}));
+
 		this.dispatcher = new Dispatcher({
 			programs: this.cards,
 			workers,
-			emit: (name) => void this.events.push(name),
+			emit: (name) => {
+				this.events.push(name);
+			},
 			now: () => clock.now,
 			after: (ms, wake) => void this.#sleep(ms).then(wake),
 		});
@@ -80,11 +83,13 @@ export class CardMachine implements MachineEngine {
 		const { clock } = this.#world;
 		const end = clock.now + forMs;
 		for (const card of this.cards) card.busyMs = 0;
+
 		while (clock.now < end) {
 			if (this.#hasPendingPromises) await settlePromises();
 			this.#hasPendingPromises = false;
 			clock.step();
 		}
+
 		return this.cards.map(({ busyMs }) => busyMs / forMs);
 	}
 
@@ -96,8 +101,10 @@ export class CardMachine implements MachineEngine {
 		const abort = new AbortController();
 		this.#tests.set(exponent, { abort, shareDone: () => 0 });
 		this.#hasPendingPromises = true;
+
 		const steps = this.#stepsOf(exponent, abort.signal);
 		if (isConfirmation) this.events.push("second run");
+
 		const running = isConfirmation ? this.dispatcher.check(steps.runOnProcessor) : this.dispatcher.test(steps);
 		running
 			.finally(() => this.#tests.delete(exponent))
@@ -138,6 +145,7 @@ export class CardMachine implements MachineEngine {
 			shift: 0,
 		} as const;
 		let result: TestResult = composite;
+
 		return {
 			exponent,
 			signal,
@@ -158,6 +166,7 @@ export class CardMachine implements MachineEngine {
 					card.busyMs += msPerPercent;
 					test.shareDone = () => percent / 100;
 				}
+
 				if (this.findsPrime) result = { ...composite, prime: true, res64: "0000000000000001", isUnconfirmed: true };
 				this.findsPrime = false;
 			},
@@ -179,6 +188,7 @@ export class CardMachine implements MachineEngine {
 		const { testMs, from: exponent } = this.#options;
 		const testsSaved = Math.min(1, (1_000 * testSeconds) / testMs);
 		if (isTrialOnly) return TRIAL_SHARE * testsSaved * testMs;
+
 		const slots = 24;
 		const share =
 			this.#pMinusOneShares.get(testsSaved) ??
@@ -214,9 +224,11 @@ export class CardMachine implements MachineEngine {
 		this.#advancedAt = now;
 		this.#hasPendingPromises = true;
 		change?.();
+
 		for (const process of this.#processes) {
 			if (process.msToGo < 1 && this.#processes.delete(process)) process.onEnd();
 		}
+
 		const nextEndMs = Math.min(...[...this.#processes].map(({ msToGo }) => msToGo)) / speed();
 		this.#timer.set(now + nextEndMs, () => this.#advance());
 	}

@@ -17,10 +17,12 @@ function leaveClub({ seed = 1, from = 5_000_000, workers = 4, checkHours = 48, i
 	const testMs = 2 ** POWER * checkHours * HOUR_MS;
 	const options = { from, to: from + 1_000_000, testMs, power: POWER, doubleCheck: 0, proofRoom };
 	const [member, ...peers] = [workers, 1, 1, 1].map((count) => world.add({ ...options, workers: count }));
+
 	for (const machine of world.machines) {
 		machine.start();
 		world.run(HOUR_MS);
 	}
+
 	member.stop();
 	world.run(STEP_MS);
 	for (const exponent of member.saves.keys()) member.saves.set(exponent, testMs - HOUR_MS);
@@ -29,6 +31,7 @@ function leaveClub({ seed = 1, from = 5_000_000, workers = 4, checkHours = 48, i
 	for (const peer of peers) peer.feed({ type: "pause", isPaused });
 	member.leave();
 	while (member.isOn && world.clock.now < 20 * DAY_MS) world.run(STEP_MS);
+
 	const delivered = [...member.proofs.keys()].filter((hash) => peers.some(({ proofs }) => proofs.has(hash)));
 	return { world, peers, delivered, waitedMs: world.clock.now - member.tested.at(-1).at };
 }
@@ -54,6 +57,7 @@ it.for(seedsOf(1, 2, 10))("each proof is verified once, after its author has gon
 		peer.start();
 		world.run(STEP_MS);
 	}
+
 	world.run(30 * DAY_MS);
 	const checked = peers.flatMap((peer) => peer.checked.map(({ exponent }) => exponent));
 	expect({ proofs: new Set(checked).size, checks: checked.length }).toEqual({ proofs: 8, checks: 8 });

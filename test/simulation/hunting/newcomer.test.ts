@@ -7,11 +7,13 @@ function join({ offlineHours = 0 }) {
 	const options = { from: 1_000_000, to: 1_001_000, testMs: 96 * HOUR_MS, doubleCheck: 0 };
 	const anna = world.add({ ...options, workers: 16 });
 	anna.start();
+
 	world.run(97 * HOUR_MS);
 	anna.stop();
 	world.run(61 * 24 * HOUR_MS);
 	anna.proofs.clear();
 	anna.start({ workers: 0 });
+
 	const ben = world.add({ ...options, workers: 8, expectsPeers: true });
 	const repeats = (exponents: Iterable<number>): number[] =>
 		[...exponents].filter((each) => anna.tested.some(({ exponent }) => exponent === each));
@@ -19,12 +21,14 @@ function join({ offlineHours = 0 }) {
 	ben.start();
 	world.run(60_000);
 	expect(ben.running.size).toBe(8);
+
 	const chosen = repeats([...ben.running.keys(), ...ben.work.keys()]);
 	world.run(offlineHours * HOUR_MS);
 	ben.isOffline = false;
 	ben.connect();
 	world.run(HOUR_MS);
 	expect(ben.running.size).toBe(8);
+
 	return { chosen, continued: repeats(ben.running.keys()) };
 }
 

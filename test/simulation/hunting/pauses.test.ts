@@ -18,12 +18,14 @@ function workPerProof(seed: number, spreadHours: number, pauseHours = 10) {
 		const machine = world.add({ from: 1e6, to: 2e6, workers: 1, testMs, power: 5, doubleCheck: 0, isPrivate: true });
 		machine.start();
 		if (seat === 0) continue;
+
 		const firstPauseAt = (8 + random.between(0, spreadHours)) * HOUR_MS;
 		for (let at = firstPauseAt; at < DAYS * DAY_MS; at += DAY_MS) {
 			clock.at(at, () => machine.feed({ type: "pause", isPaused: true }));
 			clock.at(at + pauseHours * HOUR_MS, () => machine.feed({ type: "pause", isPaused: false }));
 		}
 	}
+
 	world.run(DAYS * DAY_MS);
 	const checked = machines.flatMap((machine) => machine.checked.map(({ exponent }) => exponent));
 	const tested = machines.flatMap((machine) => machine.tested);

@@ -18,6 +18,7 @@ export function simulateHunting(args: readonly string[]): void {
 		from: valueOf("from"),
 		to: valueOf("to"),
 	};
+
 	const percent = (share: number): string => `${(100 * share).toFixed(1).padStart(5)} %`;
 	for (const name of positionals.length > 0 ? positionals : Object.keys(SCENARIOS)) {
 		const scenario = SCENARIOS[name];
@@ -25,6 +26,7 @@ export function simulateHunting(args: readonly string[]): void {
 			process.stderr.write(`there is no scenario ${name}: choose from ${Object.keys(SCENARIOS).join(", ")}\n`);
 			process.exit(2);
 		}
+
 		const { useful, quit, results, proofsChecked, checksPerProof } = runScenario(scenario, size);
 		const work = `useful ${percent(useful)}, lost by quitting ${percent(quit)}, ${results} results`;
 		const proofs = `proofs checked ${percent(proofsChecked)}, ${checksPerProof.toFixed(2)} times each`;

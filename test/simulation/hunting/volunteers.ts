@@ -115,6 +115,7 @@ export function runScenario(scenario: Scenario, size: Size): Figures {
 		const machine = world.add({ from, to, workers, testMs: testDays * DAY_MS * random.between(1, 2) });
 		const habit = scenario.habitOf(seat, random);
 		if (habit === null) return clock.at(random.between(0, HOUR_MS / 4), () => machine.start());
+
 		const endDay =
 			firstDay === 0 && scenario.quits?.(seat) === true ? Math.round(days * random.between(0.1, 0.75)) : days;
 		let stoppedAt = 0;
@@ -131,6 +132,7 @@ export function runScenario(scenario: Scenario, size: Size): Figures {
 				machine.stop();
 			});
 		}
+
 		if (endDay === days) return;
 		quitters.add(machine);
 		takeSeat(seat, endDay);
@@ -159,6 +161,7 @@ function figuresOf(
 		.filter(({ machine }) => !quitters.has(machine))
 		.sort((a, b) => shareDone(a) - shareDone(b));
 	const useful = new Map([...continued.map((test) => [test.exponent, test] as const), ...first]);
+
 	const all = machines.flatMap((machine) =>
 		[...new Set([...machine.work.keys(), ...machine.running.keys()])].map((exponent) => ({ machine, exponent })),
 	);

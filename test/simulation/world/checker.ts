@@ -144,6 +144,7 @@ export class Checker {
 		const { database, key } = this.daemon;
 		const isKeyChanged = key !== this.#announced.key;
 		this.hasChangedKey ||= isKeyChanged && this.#announced.key !== "";
+
 		// A wrong residue that the node has not noticed may still wait to be signed.
 		const { guiltyKeys } = this.#facts;
 		if (
@@ -153,9 +154,13 @@ export class Checker {
 		) {
 			guiltyKeys.add(key);
 		}
+
 		if (database.losses !== this.#announced.losses) {
 			this.#announced = { losses: database.losses, key, seq: 0, primes: new Set() };
-		} else if (isKeyChanged) this.#announced = { ...this.#announced, key, seq: 0 };
+		} else if (isKeyChanged) {
+			this.#announced = { ...this.#announced, key, seq: 0 };
+		}
+
 		this.#hasHadLink = false;
 		this.#isPaused = false;
 		this.#core = core;
@@ -163,12 +168,14 @@ export class Checker {
 		this.#storedHashes.clear();
 		this.#standing = { text: "", times: 0 };
 		this.#idleTimers = 0;
+
 		this.drawnChecks.clear();
 		this.#owedChecks = [];
 		this.options = options;
 		this.wasReset = false;
 		this.testsDone = 0;
 		this.settledAt = Infinity;
+
 		for (const collection of [
 			this.#tests,
 			this.#claimTests,
@@ -188,10 +195,12 @@ export class Checker {
 	stop(): void {
 		const { daemon } = this;
 		if (!daemon.isUp) return;
+
 		daemon.sendsUntilCrash = Infinity;
 		const begun = [...this.#tests].filter(
 			([, since]) => this.#now - since >= MIN_BEGUN_MS && daemon.core.shared !== null,
 		);
+
 		daemon.stop();
 		const { losses, isFull } = daemon.database;
 		this.#begun = {
@@ -207,15 +216,19 @@ export class Checker {
 	#beforeStep(input: Input): boolean {
 		this.#wasSearching = this.#core.node.base.primes.isSearching;
 		if (input.type !== "tested" && input.type !== "verdict" && input.type !== "proof-checked") return true;
+
 		const { shared } = this.#core;
 		const { exponent } = input;
+
 		// A test of the same exponent on another machine counts too, since its result may be stored
 		// first.
 		const machines = this.#facts.testedBy.get(exponent) ?? new Set();
 		this.#facts.testedBy.set(exponent, machines.add(this));
+
 		if (shared?.evidence.knowledge.records(exponent).some(({ key }) => key !== OWN) === true) {
 			this.#checked.add(exponent);
 		}
+
 		for (const machine of machines.size > 1 ? machines : []) machine.#checked.add(exponent);
 		const isCheck = input.type !== "tested" || shared?.tests.isCheck(exponent) === true;
 		return !isCheck || shared?.evidence.claimantOf(exponent) === undefined;
@@ -228,6 +241,7 @@ export class Checker {
 		if (input.type === "reset") this.#onReset();
 		if (input.type === "start") this.#startedAt = now;
 		if (input.type === "pause") this.#isPaused = input.isPaused;
+
 		// A node that searches alone starts again at its last prime whenever it was interrupted, and so
 		// does the search of the small exponents.
 		if (["sleep", "pause", "reset", "test-failed"].includes(input.type)) {
@@ -235,35 +249,51 @@ export class Checker {
 				if (this.#core.shared === null || exponent < MIN_SHARED_EXPONENT) this.#timesTested.delete(exponent);
 			}
 		}
+
 		for (const output of outputs) {
-			if (output.type === "test") this.#onTestStarted(output.exponent, input);
-			else if (output.type === "cancel") this.#onCancelled(output.exponent, input);
-			else if (output.type === "check") this.#claimTests.add(output.exponent);
-			else if (output.type === "record") this.#onCredit(now, output);
-			else if (output.type === "link-quality" && output.quality.kind === "answers") {
+			if (output.type === "test") {
+				this.#onTestStarted(output.exponent, input);
+			} else if (output.type === "cancel") {
+				this.#onCancelled(output.exponent, input);
+			} else if (output.type === "check") {
+				this.#claimTests.add(output.exponent);
+			} else if (output.type === "record") {
+				this.#onCredit(now, output);
+			} else if (output.type === "link-quality" && output.quality.kind === "answers") {
 				assert(output.quality.afterMs <= now - this.#startedAt, "a round trip is too long");
-			} else if (output.type === "store") this.#unwritten.push(output.change);
-			else if (output.type === "event") this.#onEvent(output, mayFind);
+			} else if (output.type === "store") {
+				this.#unwritten.push(output.change);
+			} else if (output.type === "event") {
+				this.#onEvent(output, mayFind);
+			}
 		}
+
 		const { shared } = this.#core;
 		assert(++this.#facts.steps < MAX_STEPS, "the nodes spin");
+
 		this.#checkIdleNode(input);
 		if (input.type === "test-failed" && shared !== null && input.exponent >= MIN_SHARED_EXPONENT) {
 			assert(!outputs.some(({ type }) => type === "cancel"), "the failure of one test ends another");
 		}
+
 		if (shared !== null) {
 			for (const exponent of shared.evidence.checks.doubleChecks.drawn) this.drawnChecks.add(exponent);
 			if (input.type !== "files-found") checkOwed(shared, this.#owedChecks);
 			this.#owedChecks = [...shared.evidence.checks.doubleChecks.drawn];
 		}
+
 		if (input.type === "loaded") this.#checkRestart();
 		if (shared !== null && outputs.some(({ type }) => type === "event") && input.type !== "restored-records") {
 			checkKeys(shared);
 		}
+
 		if (shared === null || input.type !== "timer") return;
 		let running = this.#claimTests.size;
-		for (const exponent of this.#tests.keys()) if (exponent >= MIN_SHARED_EXPONENT) running++;
+		for (const exponent of this.#tests.keys()) {
+			if (exponent >= MIN_SHARED_EXPONENT) running++;
+		}
 		assert(shared.tests.size <= running, `${shared.tests.size} slots are taken, but only ${running} tests are running`);
+
 		const { to, workers } = this.options.searchOptions;
 		const takesWork = !this.#isPaused && !shared.isLeaving;
 		const hasIdleWorker =
@@ -293,6 +323,7 @@ export class Checker {
 
 	#onTestStarted(exponent: number, cause: Input): void {
 		const { node, shared } = this.#core;
+
 		// A test may have waited for the verdict on a claim.
 		const isOwnWork = shared?.tests.isCheck(exponent) !== true && cause.type !== "verdict";
 		assert(
@@ -302,6 +333,7 @@ export class Checker {
 		assert(this.options.searchOptions.workers > 0, "a node without workers runs a test");
 		assert(exponent <= LARGEST_EXPONENT && isPrime(exponent), `the engine cannot test the exponent ${exponent}`);
 		assert(!this.#tests.has(exponent), `${exponent} is tested twice at the same time`);
+
 		this.#tests.set(exponent, this.#now);
 		const { testsAtOnce } = this.options.searchOptions;
 		assert(
@@ -324,13 +356,18 @@ export class Checker {
 
 	#onTested(exponent: number): void {
 		if (!this.#tests.has(exponent)) return;
+
 		this.testsDone++;
 		this.#everTested.add(exponent);
+
 		// Tests that ran ahead of a prime are thrown away by a search in order.
 		const isInOrder = this.#core.shared === null || exponent < MIN_SHARED_EXPONENT;
 		if (isInOrder && isKnownMersenne(exponent)) {
-			for (const other of this.#timesTested.keys()) if (other > exponent) this.#timesTested.delete(other);
+			for (const other of this.#timesTested.keys()) {
+				if (other > exponent) this.#timesTested.delete(other);
+			}
 		}
+
 		const times = (this.#timesTested.get(exponent) ?? 0) + 1;
 		this.#timesTested.set(exponent, times);
 		assert(times <= MAX_TESTS_PER_EXPONENT, `${exponent} was tested ${times} times`);
@@ -349,11 +386,13 @@ export class Checker {
 			assert(batch.prev === (previous ?? batch.prev), "stored a batch that does not continue its journal");
 			this.#storedHashes.set(`${batch.key} ${batch.seq}`, hash);
 		}
+
 		if (records.standing !== undefined) {
 			const text = JSON.stringify(records.standing);
 			this.#standing = { text, times: text === this.#standing.text ? this.#standing.times + 1 : 1 };
 			assert(this.#standing.times <= 5, "stores the same lists of keys again and again");
 		}
+
 		// When a node stops, each remaining write gets only one attempt, so some may be skipped.
 		if (records.primes !== undefined || !this.daemon.isUp) return;
 		assert(this.#unwritten.shift() === records, "a write has overtaken an earlier one");
@@ -366,8 +405,10 @@ export class Checker {
 			assert(database.isPrimeDurable(message.data), `announced the prime ${message.data} before it was durable`);
 			announced.primes.add(message.data);
 		}
+
 		// A journal that is fetched back after a loss is safe with the peers.
 		if (message.msg_type !== "HAVE" || this.#facts.lostKeys.has(announced.key)) return;
+
 		for (const [key, seq] of message.data.heads) {
 			if (key !== announced.key || seq <= announced.seq) continue;
 			assert(database.isBatchDurable(key, seq), `announced the batch ${seq} before it was durable`);
@@ -381,12 +422,15 @@ export class Checker {
 		for (const exponent of primes) {
 			assert(node.base.primes.creditedMessage(exponent) !== undefined, `the announced prime ${exponent} is lost`);
 		}
+
 		if (shared !== null) assert(shared.journals.table.own.seq >= seq, `the announced batch ${seq} is lost`);
 		const { from, to } = this.options.searchOptions;
+
 		// A test of a moment that the engine held up is not continued outside a new range.
 		const isWanted = (exponent: number): boolean =>
 			(exponent >= from && exponent <= (to ?? exponent)) ||
 			1_000 * this.daemon.secondsPerTest(exponent) >= MIN_BEGUN_MS;
+
 		const isIntact = this.daemon.database.losses === this.#begun.losses && shared !== null;
 		for (const exponent of isIntact ? this.#begun.exponents.filter(isWanted) : []) {
 			assert(
@@ -395,11 +439,13 @@ export class Checker {
 				`the begun test of ${exponent} is forgotten`,
 			);
 		}
+
 		this.#begun = { ...this.#begun, exponents: [] };
 		const [before, after] = [this.#memory, this.#remember()];
 		if (before?.setting === after.setting) {
 			assert.deepEqual(after.knowledge, { ...after.knowledge, ...before.knowledge });
 		}
+
 		this.#memory = null;
 		this.checkTruth();
 	}
@@ -415,11 +461,13 @@ export class Checker {
 			this.wasReset,
 		].join();
 		if (shared === null) return { setting, knowledge: { exponent, finder } };
+
 		const { knowledge, trust } = shared.evidence;
 		const keysOf = (numbers: readonly number[]): string[] => {
 			const journals = numbers.map((number) => shared.journals.table.get(number));
 			return journals.map(({ key }) => key).sort();
 		};
+
 		// Its own journal may grow at the start, by a reservation.
 		const journals = shared.journals.table
 			.all()
@@ -430,11 +478,13 @@ export class Checker {
 		const states = this.#facts.exponents
 			.filter((each) => each >= MIN_SHARED_EXPONENT)
 			.map((each) => `${each} ${knowledge.state(each)}`);
+
 		// At the limit of trusted keys, a test that two nodes ran at the same time may count as a check
 		// only after a restart. Likewise, the place of a rejected key may be filled only then.
 		if (trust.trustedKeys.length + trust.rejectedKeys.length >= TRUSTED_KEYS.free) {
 			return { setting, knowledge: { exponent, finder, journals, forks } };
 		}
+
 		return {
 			setting,
 			knowledge: {
@@ -453,13 +503,16 @@ export class Checker {
 
 	#onEvent(output: Extract<Output, { readonly type: "event" }>, mayFind: boolean): void {
 		const { guiltyKeys, lostKeys, claimedPrimes } = this.#facts;
+
 		switch (output.event) {
 			case "prime-found": {
 				const { exponent } = output.facts;
 				assert(mayFind, `announced ${exponent}, which it had only checked`);
 				assert(!this.#found.has(exponent), `announced ${exponent} twice`);
+
 				this.#found.add(exponent);
-				return void claimedPrimes.add(exponent);
+				claimedPrimes.add(exponent);
+				return;
 			}
 			case "own-mistake":
 				return assert(this.#facts.miscomputed.size > 0, "gave up its key without a mistake");
@@ -485,7 +538,8 @@ export class Checker {
 				if (this.#core.shared !== null) checkSettled(this.#core.shared, this.#facts.exponents);
 				return this.#core.shared === null ? this.#checkRangeTested(output.facts) : this.checkTruth();
 			case "link-opened":
-				return void (this.#hasHadLink = true);
+				this.#hasHadLink = true;
+				return;
 			case "first-fault":
 				return assert(
 					output.facts.peer === null || output.facts.peer > 8_000,
@@ -503,8 +557,10 @@ export class Checker {
 	#onCredit(now: number, { exponent, finder, message }: AcceptedPrime): void {
 		const last = this.#credits.get(exponent);
 		if (last?.finder === finder) return;
+
 		const isFlip = last?.previous === finder && last.isUnsignedGreeting && now - last.at < MIN_CREDIT_MS;
 		assert(!isFlip, `the credit for ${exponent} went back to ${finder} at once`);
+
 		const link = message === null ? undefined : this.#core.node.links.linkTo(message.msg_forwarder);
 		const isUnsignedGreeting =
 			link !== undefined && now - link.openedAt < MIN_CREDIT_MS && link.provedKey === null && message?.ttl === 0;
@@ -528,14 +584,17 @@ export class Checker {
 	checkTruth(): void {
 		const { shared } = this.#core;
 		if (shared === null) return;
+
 		for (const exponent of this.#facts.exponents) {
 			checkConclusions(shared, exponent);
 			const state = shared.evidence.knowledge.state(exponent);
 			if (state === "factored") {
 				assert(factorOf(exponent) !== null || refutes(exponent), `a false factor of M${exponent} counts`);
 			}
+
 			if (state === "open" || state === "disputed" || state === "factored" || isMisled(shared, exponent)) continue;
 			assert.equal(state === "prime", isKnownMersenne(exponent), `M${exponent} has the state ${state}`);
+
 			const hasTrustedResult = shared.evidence.knowledge
 				.records(exponent)
 				.some(({ key }) => shared.evidence.trust.isTrusted(key));

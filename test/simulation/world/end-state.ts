@@ -38,9 +38,11 @@ export function missingWork(
 		const isSmallDone = shared === null || shared.small.isDone;
 		return isSmallDone && checker.testsDone >= testsBefore + MIN_TESTS ? null : "its search makes no progress";
 	}
+
 	if (daemon.isUp && (shared === null ? !core.isDone : !shared.isFinished)) return "its range is not done";
 	if (daemon.isUp && daemon.options.exitsWhenDone === true) return "it does not exit";
 	if (daemon.isUp && checker.isTesting && !isEndless) return "it is still testing";
+
 	const checks = [...checker.drawnChecks].slice(0, isEndless ? MIN_TESTS : undefined);
 	for (const exponent of daemon.isUp ? checks : []) {
 		const { evidence } = shared!;
@@ -49,15 +51,18 @@ export function missingWork(
 			evidence.checks.isTooFarAhead(exponent) || !evidence.knowledge.needsResidue(exponent) || !isReliedOn;
 		if (!isNeedless && !evidence.isTestedHere(exponent)) return `its check of ${exponent} was never done`;
 	}
+
 	for (const exponent of facts.exponents) {
 		if (exponent < from || exponent > to || facts.miscomputed.has(exponent)) continue;
 		if (shared !== null && !shared.evidence.isResolved(exponent)) return `M${exponent} is not resolved`;
 		if (!isKnownMersenne(exponent) || (shared !== null && isMisled(shared, exponent))) continue;
 		const { largest } = node.base.primes;
+
 		// A node that has exited may have left before the PRIME arrived, and a reset forgets the primes
 		// on purpose.
 		if (!daemon.isUp || wasReset) continue;
 		const isShort = daemon.secondsPerTest(exponent) * 1_000 <= MAX_TRUST_CHECK_MS;
+
 		// After a change of its key, the node's earlier tests no longer count as its own.
 		const isVerified =
 			shared === null ||
@@ -72,6 +77,7 @@ export function missingWork(
 			return `nobody announced the prime ${exponent}`;
 		}
 	}
+
 	if (shared === null || !daemon.isUp) return null;
 	const { known } = daemon.database.standing;
 	const isStored = (number: number): boolean => known.includes(shared.journals.table.get(number).key);
@@ -87,8 +93,10 @@ function trustsFinderUnlikePeer({ daemon, options }: Checker, peer: Checker): bo
 	const { shared } = peer.daemon.core;
 	if (message === null || !isSigned(message) || shared === null) return false;
 	if (options.searchOptions.workers > 0 && message.msg_originator_key !== daemon.key) return false;
+
 	const journal = shared.journals.table.find(message.msg_originator_key);
 	if (journal?.trust !== "untrusted") return journal?.trust === "rejected";
+
 	return shared.evidence.knowledge.table.residueCountOf(journal.number) >= CONFIRMATIONS_FOR_TRUST;
 }
 
@@ -102,10 +110,12 @@ export function disagreement(
 	const link = a.node.links.linkTo(other.daemon.port);
 	if (link === undefined) return isConfigured ? "it has no link to its configured peer" : null;
 	if (link.standby !== null) return "it has two links to its peer";
+
 	const [own, theirs] = [a.node.base.primes.largest, b.node.base.primes.largest];
 	const isSettled = one.options.searchOptions.to !== null && other.options.searchOptions.to !== null;
 	if (isSettled && own.exponent < theirs.exponent) return `it lacks the prime ${theirs.exponent} of its peer`;
 	const isCreditDisputed = own.exponent === theirs.exponent && own.exponent > 2 && own.finder !== theirs.finder;
+
 	// A node that searches alone has no key and is sent no signatures, so it goes by the lower id.
 	const isSignatureUnseen =
 		(a.shared === null || b.shared === null) &&
@@ -119,6 +129,7 @@ export function disagreement(
 	if (a.shared.journals.partners.get(link.opened.link)?.isActive !== true) {
 		return "it leaves its peer out of the search";
 	}
+
 	const { table } = a.shared.journals;
 	const isBehind = b.shared.journals.table.all().some(({ key, seq, trust }) => {
 		const journal = table.find(key);

@@ -32,9 +32,11 @@ export class ExerciseModel {
 		if (input.type === "reset") this.#seen.clear();
 		if (input.type === "timer" && now >= this.#generateAt) this.#hasGenerated = true;
 		if (input.type === "reset") this.#largest = 2;
+
 		if (input.type === "start") {
 			this.#largest = Math.max(2, ...input.restored.node.primes.map(({ exponent }) => exponent));
 		}
+
 		const sends = outputs.filter((output) => output.type === "send");
 		for (const output of outputs) {
 			if (output.type === "message-received") this.#respond(output.message, output.duplicate, sends);
@@ -44,13 +46,16 @@ export class ExerciseModel {
 			if (output.event === "link-opened") this.#seen.delete(output.facts.peer);
 			if (output.event === "prime-found") this.#generate(output.facts, sends);
 		}
+
 		assert.equal(
 			this.#node.base.primes.largest.exponent,
 			this.#largest,
 			"the largest prime is not the largest that was accepted",
 		);
+
 		if (input.type === "timer" && this.#node.base.awake) this.#ping(now, sends);
 		this.#pingAt = this.#node.base.routines.at("ping");
+
 		const generateAt = this.#node.base.routines.at("generate");
 		const periodMs =
 			input.type === "timer" && generateAt !== this.#generateAt ? generateAt - this.#generateAt : Infinity;
@@ -72,11 +77,14 @@ export class ExerciseModel {
 		if (isInOrder && exponent < this.#largest) {
 			return assert.equal(announcements.length, 0, `announced ${exponent} below the largest`);
 		}
+
 		if (announcements.length > 0 || (!isInOrder && exponent >= this.#largest)) {
 			assert.deepEqual(recipientsOf(announcements), this.#connectedPeers(), "a find must go to all peers");
 		}
+
 		for (const { message } of announcements) assert.equal(message.ttl, primeTtl);
 		if (!isInOrder || announcements.length === 0) return;
+
 		assert(this.#hasGenerated || timing.generateEveryMs === 0, `no pause after a find: ${exponent}`);
 		this.#hasGenerated = false;
 	}
@@ -87,12 +95,14 @@ export class ExerciseModel {
 		// A peer whose second link waits to replace the first is pinged on both.
 		const links = pings.flatMap(({ to }) => to.map(({ link }) => link));
 		assert.equal(new Set(links).size, links.length, "a link gets only one PING in a period");
+
 		const pinged = [...new Set(recipientsOf(pings))];
 		const nextAt = this.#node.base.routines.at("ping");
 		const isRound = now >= this.#pingAt;
 		if (isRound || pinged.length > 0) {
 			assert.deepEqual(pinged, isRound ? this.#connectedPeers() : [], "PINGs go to all peers, once a period");
 		}
+
 		assert(
 			nextAt > now && nextAt <= now + this.#options.timing.pingEveryMs + 1,
 			"the next PING is not due within its period",
@@ -111,15 +121,21 @@ export class ExerciseModel {
 			);
 		}
 		if (message.msg_type !== "PRIME") return;
+
 		// A signed copy is not a duplicate of an unsigned one, which anybody could have forged.
 		const names = isSigned(message) ? [message.msg_originator_key, msg_originator] : [msg_originator];
 		const isNew = msg_originator !== this.#options.id && this.#seen.get(names[0]!)?.has(msg_id) !== true;
-		if (isNew) for (const name of names) this.#seen.set(name, (this.#seen.get(name) ?? new Set()).add(msg_id));
+		if (isNew) {
+			for (const name of names) this.#seen.set(name, (this.#seen.get(name) ?? new Set()).add(msg_id));
+		}
+
 		if (isNew) assert(!isDuplicate, `a new PRIME was taken for a duplicate: ${msg_id} of ${msg_originator}`);
 		if (ttl === 0) return;
+
 		const copies = sends.filter(
 			({ message: sent }) => sent.msg_originator === msg_originator && sent.msg_id === msg_id,
 		);
+
 		// A claim that the quick check refutes goes no further (section 7).
 		const isForwarded = !isDuplicate && !refutes(message.data);
 		const others = this.#connectedPeers().filter((peer) => peer !== msg_forwarder && peer !== msg_originator);

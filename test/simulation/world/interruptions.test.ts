@@ -17,6 +17,7 @@ test("a node that slept through the delivery of a third key's batch gets it on t
 		network.clock.after(0, () => sleeper!.feed({ type: "sleep" }));
 		network.clock.after(1_000, () => sleeper!.feed({ type: "wake-up" }));
 	};
+
 	void new KeyFlood({ port: 96_000, victims: [relay!.port], keys: 1, records: () => [[5_003, "X"]] }, network);
 	network.run(90_000);
 	expect(sleeper!.database.batchesOf(keyOf("flood 0"))).toHaveLength(1);
@@ -31,6 +32,7 @@ test("a short run with a lower --from does not make the next one skip the small 
 		daemon.up();
 		network.run(500);
 	}
+
 	network.run(10_000);
 	expect(daemon.node.base.primes.creditedMessage(127)).toBeDefined();
 });
@@ -42,6 +44,7 @@ test("a node that is restored from a backup stores the rest of its journal befor
 	network.start();
 	network.run(10_000);
 	restored!.stop();
+
 	const restoreBackup = restored!.database.backUp();
 	restored!.up();
 	network.run(150_000);
@@ -61,20 +64,24 @@ test.each([
 	network.start();
 	network.run(30_000);
 	restored.stop();
+
 	const { key } = restored;
 	const restoreBackup = restored.database.backUp();
 	restored.up();
 	network.run(60_000);
 	restored.stop();
 	peer.stop();
+
 	const published = [...peer.database.batchesOf(key)];
 	restoreBackup();
 	restored.up();
 	network.run(25_000);
+
 	if (isStopped) {
 		restored.stop();
 		restored.up();
 	}
+
 	peer.up();
 	network.run(60_000);
 	expect(restored.database.batchesOf(key).slice(0, published.length)).toEqual(published);

@@ -72,14 +72,22 @@ export class OddPeer implements Host {
 		this.port = visit.port;
 		this.#visit = visit;
 		this.#simulation = simulation;
+
 		const { clock, connections, random } = simulation;
-		if (visit.areAccomplices && random.happens(0.5)) this.#addColluders(random);
-		else if (visit.areAccomplices) this.#addAccomplices(random);
-		else if (random.happens(0.2)) this.#addChain(random.pick([3, 30, 60]));
-		else for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
+		if (visit.areAccomplices && random.happens(0.5)) {
+			this.#addColluders(random);
+		} else if (visit.areAccomplices) {
+			this.#addAccomplices(random);
+		} else if (random.happens(0.2)) {
+			this.#addChain(random.pick([3, 30, 60]));
+		} else {
+			for (let keys = random.integer(1, 3); keys > 0; keys--) this.#addJournal(this.#drawRecords(random));
+		}
+
 		connections.attach(this);
 		connections.dial(this, visit.victim);
 		if (random.happens(0.3)) return;
+
 		clock.after(random.between(2_000, 9_000), () => {
 			this.isUp = false;
 			connections.drop(this, true);
@@ -90,8 +98,10 @@ export class OddPeer implements Host {
 		const { random } = this.#simulation;
 		this.#send(link, "PING", null);
 		if (random.happens(0.5)) this.#send(link, "PRIME", 2, { msg_originator_addr: random.pick(this.#visit.addresses) });
+
 		const heads = [...this.batches.values()].map((batch) => headOf(batch.key, 1, hashOf(batchText(batch))));
 		if (random.happens(0.5)) this.#forge(link, heads);
+
 		while (heads.length > 0) {
 			this.#send(link, "HAVE", { heads: heads.splice(0, MAX_HEADS_PER_MESSAGE), forks: [], version: SHARED_VERSION });
 		}
@@ -120,6 +130,7 @@ export class OddPeer implements Host {
 		this.#forged.set(key, { ...second, sig: isChained ? first.sig : signature(key, batchText(second)) });
 		heads[0] = headOf(key, 2, hashOf(batchText(second)));
 		this.#send(link, "HAVE", { heads: [], forks: this.#visit.keys, version: SHARED_VERSION });
+
 		const lease = { key, number: 2 ** 50, cells: [blockOf(random.pick(this.#visit.exponents)).start], seconds: 60 };
 		const signed = { ...lease, sig: signature(key, leaseText(lease)) };
 		this.#send(link, "LEASE", [signed, { ...signed, key: random.pick(this.#visit.keys) }]);

@@ -14,6 +14,7 @@ export function runWorlds(firstSeed: number, count: number): void {
 			console.log(`seed ${seed}: ${count === 1 ? stack : message.replaceAll(/\s+/g, " ").slice(0, 240)}`);
 		}
 	}
+
 	const { user, system } = process.cpuUsage();
 	console.log(
 		`${count} worlds, ${failed} failed, ${((user + system) / 1_000 / count).toFixed(0)} ms of processor time each`,
@@ -26,8 +27,9 @@ function watchedWorld(seed: number): World {
 	for (const { daemon } of world.machines) {
 		daemon.onOutput = (output) => {
 			const prefix = `${(world.clock.now / 1_000).toFixed(3)}     ${daemon.port}`;
-			if (output.type === "event") console.log(prefix, output.event, JSON.stringify(output.facts));
-			else if (output.type === "test" || output.type === "cancel" || output.type === "check") {
+			if (output.type === "event") {
+				console.log(prefix, output.event, JSON.stringify(output.facts));
+			} else if (output.type === "test" || output.type === "cancel" || output.type === "check") {
 				console.log(prefix, output.type, output.exponent);
 			}
 		};

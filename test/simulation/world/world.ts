@@ -86,6 +86,7 @@ export class World {
 		this.#facts = new Facts(exponentsOf(this.#hunt));
 		this.#optionProbability = random.pick([0, 0.25, 0.5, 0.5]);
 		this.#log(`a test takes ${this.#hunt.testSeconds.toPrecision(3)} s`);
+
 		const count = random.pick([1, 2, 2, 2, 3, 3, 3, 4, 5]);
 		this.#hasHub = count > 1 && seed % 5 === 3;
 		this.machines = Array.from({ length: count }, (_, index) => this.#addMachine(index, count));
@@ -97,6 +98,7 @@ export class World {
 		for (const machine of this.machines) {
 			if (random.happens(0.8)) clock.after(random.between(0, 2_000), () => machine.daemon.up());
 		}
+
 		// Each world has only some kinds of event, so that each kind is frequent in some worlds (swarm
 		// testing: Groce et al., 2012).
 		const events = Object.entries(this.#events).filter(() => random.happens(0.4));
@@ -108,6 +110,7 @@ export class World {
 			this.#log(`${machine.daemon.port}: ${name}`);
 			happen(machine);
 		}
+
 		this.#runFor(2_000);
 		this.#endFaults();
 		if (this.machines.some(isIdle)) this.#finishSearch();
@@ -115,6 +118,7 @@ export class World {
 		this.#finishSearch();
 		this.#settle();
 		this.#restartQuickly(random.pick(this.machines));
+
 		for (const machine of this.machines) {
 			machine.stop();
 			machine.daemon.up();
@@ -147,6 +151,7 @@ export class World {
 			looksUpLongTests: true,
 		};
 		const machine = new Checker(new SimulatedDaemon(options, { clock, random, connections }), this.#facts);
+
 		const peers = [
 			...(index > 0 ? [random.integer(0, index - 1)] : []),
 			...(random.happens(0.5) ? [random.integer(0, count - 1)] : []),
@@ -178,6 +183,7 @@ export class World {
 		};
 		const { line, config } = drawOptions(random, given, this.#optionProbability);
 		this.#log(`${daemon.port}: options ${JSON.stringify(line)}`);
+
 		const wantsProofs =
 			config.search === "shared" && config.kind !== "ll" && this.#hunt.testSeconds > config["prove-above"];
 		daemon.options = {
@@ -192,6 +198,7 @@ export class World {
 	#onExit({ daemon: { core, key, port }, settledAt }: Checker): void {
 		if (this.clock.now >= settledAt + EXIT_TIMEOUT_MS) return;
 		if (core.shared === null || this.clock.now < this.#calmSince + EXIT_AFTER_FAULTS_MS) return;
+
 		const { seq } = core.shared.journals.table.own;
 		const ports = core.shared.journals.partners.active().map(({ peer }) => peer);
 		const partners = this.machines
@@ -263,9 +270,12 @@ export class World {
 			daemon.up();
 		},
 		"backup, and its restoration": (machine) => this.#backUpAndRestore(machine),
-		"failing engine": ({ daemon }) => void (daemon.isEngineFailing = !daemon.isEngineFailing),
-		"one wrong residue": ({ daemon }) =>
-			void (this.#facts.miscomputed.size + this.#aboutToErr.size === 0 && this.#aboutToErr.add(daemon)),
+		"failing engine": ({ daemon }) => {
+			daemon.isEngineFailing = !daemon.isEngineFailing;
+		},
+		"one wrong residue": ({ daemon }) => {
+			if (this.#facts.miscomputed.size + this.#aboutToErr.size === 0) this.#aboutToErr.add(daemon);
+		},
 		"odd peer": (machine) => this.#visit(machine),
 		"two odd peers": (machine) => [machine, this.random.pick(this.machines)].forEach((victim) => this.#visit(victim)),
 		accomplices: (machine) => this.#visit(machine, /* areAccomplices */ true),
@@ -297,12 +307,14 @@ export class World {
 	#backUpAndRestore(machine: Checker): void {
 		const { daemon } = machine;
 		machine.stop();
+
 		const restore = daemon.backUp();
 		daemon.up();
 		this.#runFor(3_000);
 		this.#skip(this.#hunt.testSeconds * 1_000 * this.random.between(0, 2));
 		this.#runFor(this.random.between(0, 15_000));
 		for (const other of this.machines.filter((each) => each !== machine && this.random.happens(0.6))) other.stop();
+
 		machine.stop();
 		restore();
 		this.#log(`${daemon.port}: the backup is restored`);
@@ -331,6 +343,7 @@ export class World {
 		const addresses = this.machines.map((machine) => this.#addressOf(machine.daemon.port));
 		const published = daemon.database.batchesOf(daemon.key);
 		const keys = this.machines.map((machine) => machine.daemon.key);
+
 		const victim = this.#addressOf(daemon.port);
 		const peer = new OddPeer(
 			{ port: FIRST_LIAR + this.#visits++, victim, exponents, primes, published, keys, addresses, areAccomplices },
@@ -340,7 +353,9 @@ export class World {
 			const isTrue = ([exponent, kind, res64]: (typeof records)[number]): boolean =>
 				res64 === (kind === "L" ? residueOf(exponent) : prpResidueOf(exponent));
 			if (!records.every(isTrue)) guiltyKeys.add(key);
-			for (const record of records) if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
+			for (const record of records) {
+				if (isKnownMersenne(record[0]) && isTrue(record)) claimedPrimes.add(record[0]);
+			}
 			if (peer.batches.size <= 6) this.#log(`  ${key.slice(0, 6)} ${JSON.stringify(records)}`);
 		}
 	}
@@ -359,6 +374,7 @@ export class World {
 		this.#calmSince = this.clock.now;
 		this.connections.silent.clear();
 		this.connections.maxDelayMs = 20;
+
 		for (const { daemon } of this.machines) {
 			Object.assign(daemon, { sendsUntilCrash: Infinity, isEngineFailing: false });
 			daemon.database.isFull = false;
@@ -373,6 +389,7 @@ export class World {
 			const { isLeaving } = daemon.requests;
 			daemon.setPaused(false);
 			daemon.setLeaving(false);
+
 			// A node that is just exiting is started again, too.
 			if (isLeaving) machine.stop();
 			if (isLeaving) daemon.up();
@@ -384,6 +401,7 @@ export class World {
 		const testMs = 2_000 * this.#hunt.testSeconds;
 		const before = this.machines.map(({ testsDone, daemon }) => ({ testsDone, incarnation: daemon.incarnation }));
 		const testsDone = (): number => this.machines.reduce((sum, { daemon }) => sum + daemon.tests, 0);
+
 		const missingOf = (machine: Checker, index: number): string | null => {
 			const testsBefore = machine.daemon.incarnation === before[index]!.incarnation ? before[index]!.testsDone : 0;
 			const problem = isIdle(machine)
@@ -391,9 +409,11 @@ export class World {
 				: missingWork(machine, this.#facts, testsBefore, { isEndless: this.#isEndless });
 			return problem && `${machine.daemon.port}: ${problem}`;
 		};
+
 		// A node may rightly wait for many times the length of a test, for example for an absent peer.
 		// So the skips grow while nothing is tested.
 		let idleRounds = 0;
+
 		// A paused node renews its reservations until their deadline, which is years for a record exponent.
 		const maxIdleRounds = this.machines.some(({ daemon }) => daemon.requests.isPaused) ? 24 : 16;
 		for (let round = 0; round < MAX_CALM_ROUNDS && idleRounds < maxIdleRounds; round++) {
@@ -402,12 +422,14 @@ export class World {
 				this.#runFor(1_000);
 				if (this.machines.every((machine, index) => missingOf(machine, index) === null)) return;
 			}
+
 			const isTesting = this.machines.some((machine) => machine.daemon.isUp && machine.isTesting);
 			idleRounds = isTesting || testsDone() > testsBefore ? 0 : idleRounds + 1;
 			if (isTesting && testMs > CALM_ROUND_MS) this.#skip(testMs / 2);
 			else if (idleRounds > 4) this.#skip(Math.max(testMs, CALM_ROUND_MS) * 2 ** (idleRounds - 5));
 			if (idleRounds === 15) this.#runFor(LONG_CALM_MS);
 		}
+
 		assert.deepEqual(
 			this.machines.flatMap((machine, index) => missingOf(machine, index) ?? []),
 			[],
@@ -449,11 +471,13 @@ export class World {
 	 */
 	#restartQuickly({ daemon }: Checker): void {
 		if (!daemon.isUp) return;
+
 		this.#runFor(Math.max(0, this.#calmSince + WRITE_RETRY_MS - this.clock.now));
 		this.#log(`${daemon.port}: a quick restart`);
 		daemon.down(false);
 		daemon.up();
 		this.#runFor(3_000);
+
 		for (const {
 			daemon: { core, isUp, port },
 		} of this.machines) {

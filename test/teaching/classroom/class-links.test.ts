@@ -18,6 +18,7 @@ test("whoever accepts primes gets them through finished students alone, and few 
 			if (![...builtIn, ...finished].includes(node)) continue;
 			for (const end of links.filter((link) => link.includes(node)).flat()) reached.add(end);
 		}
+
 		expect(students.filter(({ id, rules }) => rules[2] && !reached.has(id))).toEqual([]);
 		expect(links.flat().filter((id) => builtIn.includes(id)).length).toBeLessThanOrEqual(
 			finished.length > 0 ? 2 : size + 1,

@@ -37,10 +37,13 @@ async function openClass(before = 10, whileStarting?: (opened: Classroom) => Pro
 		folder,
 		nodes: () => Array.from({ length: last - before }, (_, index) => before + 1 + index),
 		addNode: () => ++last,
-		startNode: (id) => void opened.start(id, [], {}),
+		startNode: (id) => {
+			opened.start(id, [], {});
+		},
 		onChange: () => {},
 	});
 	last = Math.max(last, ...(await opened.restore()));
+
 	await opened.open(port);
 	await whileStarting?.(opened);
 	opened.admitStudents(() => []);
@@ -60,6 +63,7 @@ async function joinClass(
 	const socket = connect(port, "127.0.0.1");
 	sockets.push(socket);
 	sendMessage(socket, { type: "joins", name, key, ...(previousId && { id: previousId }) });
+
 	const [line] = (await once(socket, "data")) as [Buffer];
 	const { id } = JSON.parse(line.toString().split("\n")[0]!) as { readonly id: number };
 	const leave = async (): Promise<unknown> => {
@@ -87,9 +91,11 @@ test("two students with the same name keep their ids when they return in another
 	expect(one.id).toBe(11);
 	expect(other.id).toBe(12);
 	expect(classroom.students.map(({ name }) => name)).toEqual(["ben", "ben 2"]);
+
 	await Promise.all([one.leave(), other.leave()]);
 	expect((await joinClass("ben", "machine 2")).id).toBe(12);
 	expect((await joinClass("ben", "machine 1")).id).toBe(11);
+
 	await classroom.close();
 	classroom = await openClass();
 	expect((await joinClass("ben", "machine 2")).id).toBe(12);
@@ -106,6 +112,7 @@ test("two programs of one student get their own ids back after a disconnection",
 test("two programs of one student who wait for the teacher's program get different ids", async () => {
 	await joinClass("ben", "machine 1");
 	await classroom.close();
+
 	const programs = [duplexPair(), duplexPair()];
 	classroom = await openClass(10, async (opened) => {
 		for (const [own, other] of programs) {
@@ -115,6 +122,7 @@ test("two programs of one student who wait for the teacher's program get differe
 		// Waits until the class has read both messages.
 		await setImmediate();
 	});
+
 	const answers = await Promise.all(
 		programs.map(async ([own]) => JSON.parse(String(await once(own, "data")).split("\n")[0]!)),
 	);
@@ -139,14 +147,17 @@ test("the page shows why a student has no level yet", async () => {
 	const { id, sendToClass } = await joinClass("anna", "machine 1");
 	const shown = () => classroom.students.find((student) => student.id === id);
 	expect(shown()).toMatchObject({ level: 0, condition: "starting", since: expect.any(Number) });
+
 	sendToClass({ type: "listens", isJudged: true });
 	await until("she is being judged", () => shown()?.condition === "judging");
 	sendToClass({ type: "passes", level: 1, next: "It forwards a PRIME." });
 	await until("she was judged", () => shown()?.condition === "judged");
 	expect(shown()).toMatchObject({ level: 1, next: "It forwards a PRIME." });
+
 	sendToClass({ type: "ends", words: "exit code 1\nNameError: ttl" });
 	await until("her program ended", () => shown()?.condition === "ended");
 	expect(shown()!.last_words).toContain("NameError: ttl");
+
 	await classroom.close();
 	classroom = await openClass();
 	expect(shown()).toMatchObject({
@@ -188,6 +199,7 @@ test.each([
 	const otherPort = await freePorts();
 	const other = serve().listen(otherPort, "127.0.0.1");
 	await once(other, "listening");
+
 	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`, "--data-dir", folder]);
 	const { code } = await student.ended;
 	other.close();
@@ -200,6 +212,7 @@ test("a student who has corrected the function is no longer shown as crashed, ev
 	sendToClass({ type: "ends", words: "the function never returns" });
 	sendToClass({ type: "listens", isJudged: true });
 	sendToClass({ type: "passes", level: 7, next: "" });
+
 	await until("she was judged", () => classroom.students[0]?.level === 7);
 	await classroom.close();
 	classroom = await openClass();
@@ -210,12 +223,14 @@ test("the table of results has a student's primes without test broadcasts, and a
 	const { sendToClass } = await joinClass('=1+1, "x"', "machine 1");
 	sendToClass({ type: "passes", level: 2, next: "" });
 	await until("she was judged", () => classroom.students[0]?.level === 2);
+
 	const find = { finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] };
 	classroom.admitStudents(() => [
 		{ ...find, exponent: 2 },
 		{ ...find, exponent: 31 },
 	]);
 	await classroom.close();
+
 	const [, row] = (await readFile(classroom.resultFiles[0]!, "utf8")).split("\r\n");
 	expect(row).toMatch(/^"'=1\+1, ""x""",11,2,\S+ \S+,,2\^31 - 1,level 2,$/);
 });
@@ -224,6 +239,7 @@ test("the table keeps a student's best result and primes, also if the class is s
 	const { sendToClass } = await joinClass("anna", "machine 1");
 	sendToClass({ type: "passes", level: 7, rules: [true, true] });
 	for (const messages of [640, 900, -1]) sendToClass({ type: "scores", messages });
+
 	sendToClass({ type: "passes", level: 0, next: "typo", rules: [false, false] });
 	await until("all has arrived", () => classroom.students[0]?.next === "typo");
 	classroom.admitStudents(() => [{ exponent: 31, finder: 11, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] }]);
@@ -323,10 +339,12 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 	for (let count = 1; count <= 1_000; count++) {
 		sendToClass({ type: "passes", level: 1, next: `rule ${count}`, rules: [true, false] });
 	}
+
 	await until("all have arrived", () => classroom.students[0]?.next === "rule 1000");
 	await classroom.close();
 	watcher.close();
 	expect(renamed.length).toBeLessThan(100);
+
 	classroom = await openClass();
 	expect(classroom.students).toMatchObject([{ next: "rule 1000", rules: [true, false] }]);
 });
@@ -340,6 +358,7 @@ test("a prime reaches the table of results while the class is still running", as
 	const { id } = await joinClass("ada", "machine 1");
 	const table = join(folder, "results.csv");
 	await until("the table is written", () => existsSync(table));
+
 	const before = readFileSync(table, "utf8");
 	classroom.admitStudents(() => [
 		{ exponent: 9689, finder: id, msg_id: 1, found: 0, hops: [], agreed: {}, tested: [] },

@@ -23,12 +23,15 @@ function open(socket) {
 		const { msg_type, msg_id, msg_forwarder: from, msg_originator: originator, ttl } = message;
 		peer ??= from;
 		if (!links.has(peer)) links.set(peer, socket);
+
 		const name = `${originator}:${msg_id}`;
 		if (msg_type === "PRIME") process.stdout.write(`heard ${name} from ${from} ${seen.has(name) ? "again" : "new"}\n`);
 		if (seen.has(name) || originator === me) return;
+
 		seen.add(name);
 		if (msg_type === "PING") send(socket, probe("PONG"));
 		if (msg_type !== "PRIME") return;
+
 		known.add(originator);
 		for (const [other, link] of links) {
 			if (ttl > 0 && other !== from && other !== originator) {

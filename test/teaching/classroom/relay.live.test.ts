@@ -30,6 +30,7 @@ test("the port of a program is replaced by its node id in every field, except in
 	});
 	translator.addProgram(7, port);
 	await translator.openProxy(node);
+
 	const program = await PlainPeer.dial(node, port);
 	program.write(`${prime(port, { news: [[port, 17]], msg_originator_addr: "127.0.0.1:5001" })}\n`);
 	await until("both events arrived", () => events.length === 2);
@@ -45,11 +46,15 @@ test("the port of a program is replaced by its node id in every field, except in
 test("a program that dials a node that is down is disconnected", async () => {
 	const [injectorId, node, port] = [1, await freePorts(), 5001];
 	const relay = new Relay(injectorId);
-	const sendToRelay = (event: LinkEvent): void => void relay.handleEvent(event);
+	const sendToRelay = (event: LinkEvent): void => {
+		relay.handleEvent(event);
+	};
+
 	const translator = new AddressTranslator({ injectorId, sendToRelay, warn: () => {}, onFlood: () => {} });
 	translator.addProgram(7, port);
 	relay.join(7, "7", (event) => translator.deliver(event));
 	await translator.openProxy(node);
+
 	const program = await PlainPeer.dial(node, port);
 	program.send("PING");
 	await until("the connection is closed", () => program.isClosed);
@@ -60,6 +65,7 @@ test("a program can neither send on the links of others nor close them", () => {
 	const relay = new Relay(1);
 	const events: LinkEvent[] = [];
 	for (const id of [2, 3, 4]) relay.join(id, String(id), (event) => events.push(event));
+
 	relay.handleEvent({ type: "dials", link: 9, from: 2, to: 3 });
 	relay.handleEvent({ type: "says", link: 9, from: 4, to: 3, text: prime(4) });
 	relay.handleEvent({ type: "hangs up", link: 9, from: 4, to: 3 });
@@ -76,12 +82,15 @@ test("a node that floods the network with primes is reported; the others receive
 	const received: LinkEvent[] = [];
 	relay.join(2, "2", () => {});
 	relay.join(3, "3", (event) => received.push(event));
+
 	const ends = { link: 9, from: 2, to: 3 };
 	relay.handleEvent({ type: "dials", ...ends });
+
 	// A node sends its latest primes again on each new link.
 	for (let link = 0; link < 200; link++) {
 		expect(relay.handleEvent({ type: "says", ...ends, text: prime(2, { msg_id: 5_000 + (link % 2) }) })).toBe(true);
 	}
+
 	received.length = 0;
 	const announced = Array.from({ length: 1_000 }, (_, msg_id) =>
 		relay.handleEvent({ type: "says", ...ends, text: prime(2, { msg_id, data: 2 }) }),
@@ -89,6 +98,7 @@ test("a node that floods the network with primes is reported; the others receive
 	expect(announced[0]).toBe(true);
 	expect(announced.at(-1)).toBe(false);
 	expect(received.length).toBeLessThan(100);
+
 	received.length = 0;
 	const ping = prime(2, { msg_type: "PING", ttl: 0, data: null });
 	expect(relay.handleEvent({ type: "says", ...ends, text: ping })).toBe(true);

@@ -78,11 +78,15 @@ export class ScriptedStudent {
 
 	#handle(message: TeacherMessage): void {
 		this.received.push(message);
-		if (message.type === "heartbeat") this.socket.write("\n");
-		else if (message.type === "welcome") [this.id, this.peers] = [message.id, message.peers];
-		else if (message.type === "dials") this.#links.set(message.link, message.from);
-		else if (message.type === "hangs up") this.#links.delete(message.link);
-		else if (message.type === "says" && message.text.includes("msg_type")) {
+		if (message.type === "heartbeat") {
+			this.socket.write("\n");
+		} else if (message.type === "welcome") {
+			[this.id, this.peers] = [message.id, message.peers];
+		} else if (message.type === "dials") {
+			this.#links.set(message.link, message.from);
+		} else if (message.type === "hangs up") {
+			this.#links.delete(message.link);
+		} else if (message.type === "says" && message.text.includes("msg_type")) {
 			this.#respond(message.link, JSON.parse(message.text));
 		}
 	}

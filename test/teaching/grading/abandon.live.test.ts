@@ -8,6 +8,7 @@ test("an abandoned check ends early, and the next one uses the same process", as
 	skip(!HAS_PROC, "there is no /proc here");
 	const grader = new Grader();
 	onTestFinished(() => grader.close());
+
 	const submission = { file: "respond.py", language: "py", helpers: {}, omission: "", isIncomplete: false } as const;
 	const others = descendants(process.pid);
 	const abandoned = grader.grade({ ...submission, code: "while True: pass" }, AbortSignal.abort());

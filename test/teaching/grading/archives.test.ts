@@ -158,6 +158,7 @@ test("a download that cannot be read is an error, wherever it was cut off", asyn
 	for (let length = 0; length < whole.length; length += 97) {
 		await expect(read({ "c.zip": whole.subarray(0, length) }), `${length} bytes`).rejects.toThrow(/c\.zip.*damaged/);
 	}
+
 	await expect(read({ "c.zip": await encrypted() })).rejects.toThrow("encrypted");
 	await expect(read({ "c.tar.gz": "" })).rejects.toThrow("not a zip");
 	await expect(read({ "c/all.tar.gz": "" })).rejects.toThrow("not a zip");

@@ -51,6 +51,7 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 		const start = `${name.toLowerCase().replaceAll(/[^\p{L}\w]/gu, "")}_${random.pick(["", "LATE_"])}${id}`;
 		if (isEmpty(work)) return { [`${start}_${random.pick(["text.html", "link.html", "7_work.zip"])}`]: "" };
 		if (random.happens(0.2)) return { [`${start}_7_hw.zip`]: "", ...prefixed(`${start}_7_hw/`, project(work, random)) };
+
 		const copy = random.pick(["", "-1", "-2"]);
 		const files = Object.entries({ ...work, "report.pdf": "" }).map(([path, text], index) => [
 			`${start}_${100 + index}_${path.replace(".", `${copy}.`)}`,
@@ -103,12 +104,14 @@ export function generateClass(seed: number): { readonly students: Student[]; rea
 	for (const [index, student] of students.entries()) {
 		Object.assign(files, prefixed(outer[index % outer.length]!, layout(student, random)));
 	}
+
 	return { students, files };
 }
 
 function drawWork(id: string, random: SeededRandom): Texts {
 	const language = random.pick(["py", "js"] as const);
 	const main = `${random.pick(["respond", "respond", "Respond", "my_solution"])}.${language}`;
+
 	const signed = `${language === "py" ? "#" : "//"} ${id}\n`;
 	const solution = signed + solutionOf(language);
 	const step = random.integer(0, 1);

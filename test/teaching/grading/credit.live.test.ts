@@ -91,6 +91,7 @@ describe("with a template", () => {
 				expect((await grade(files, template)).scores, `seed ${seed}: ${Object.keys(files).join(" ")}`).toEqual([score]);
 				students.push({ files, score });
 			}
+
 			const together = await grade(Object.assign({}, ...students.map(({ files }) => files)), template);
 			expect(together.scores, `seed ${seed}`).toEqual(students.map(({ score }) => score));
 		}

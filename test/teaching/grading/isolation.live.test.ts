@@ -93,6 +93,7 @@ test("each row of a class equals that of its file graded alone", { timeout: 900_
 		const random = new SeededRandom(seed);
 		const shuffled: string[] = [];
 		for (const name of Object.keys(kinds)) shuffled.splice(random.integer(0, shuffled.length), 0, name);
+
 		const names = shuffled.flatMap((name) => [name, `witness${name.slice(-3)}`]);
 		const numbered = Object.fromEntries(names.map((name, index) => [`${index} ${name}`, files[name]!]));
 		const rows = await judge(writeFolder(bed.folder(), numbered));

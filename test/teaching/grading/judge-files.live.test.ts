@@ -43,6 +43,7 @@ test("a limit costs only one row or one bonus, and is named", { timeout: 300_000
 		"z.js": "for (const all = []; ; ) all.push(new Uint8Array(1e8).fill(1));",
 	});
 	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
+
 	// The limits are tested with V8's flags as users have them.
 	const command = bed.run(["judge", "--csv", folder]);
 	const { code } = await command.ended;
@@ -63,6 +64,7 @@ test("each student of a generated class has the grade of their own files alone",
 	const { stdout, stderr } = await judge("--json", ...folders, ...mainFiles);
 	const rows = (JSON.parse(stdout) as { files: { file: string; rules: object }[] }).files;
 	expect(stderr).toContain(`Found ${2 * students.length} students.`);
+
 	for (const [index, { seed, id }] of students.entries()) {
 		const own = rows.filter(
 			({ file }) => file.startsWith(`${together}/${seed}/`) && file.includes(id, together.length),
@@ -94,6 +96,7 @@ test("links and names that are not UTF-8 neither hide a student nor give credit"
 	const folder = writeFolder(bed.folder(), { "ann/report.pdf": "", "bob/respond.js": solutionOf("js") });
 	symlinkSync("..", join(folder, "ann/up"));
 	symlinkSync("../bob", join(folder, "ann/work"));
+
 	const raw = (path: string): Buffer => Buffer.concat([Buffer.from(folder), Buffer.from(path, "latin1")]);
 	mkdirSync(raw("/M\u00FCller"));
 	writeFileSync(raw("/M\u00FCller/respond.js"), solutionOf("js"));
@@ -129,6 +132,7 @@ test("a student has one row if the shell lists the class's folders or files", as
 	const [done, draft] = [solutionOf("js"), "export function respond() { return []; }"];
 	const own = { "bob/respond.js": done, "bob/old/respond.js": draft, "cy/respond.js": draft, "cy/respond_v2.js": done };
 	const section = { "section 2/di.js": done, "section 2/ed.js": draft };
+
 	const canvas = {
 		"leeann_41_901_respond.js": draft,
 		"leeann_41_902_respond-1.js": done,
@@ -162,6 +166,7 @@ test("each student gets a text, and earlier texts are not overwritten", async ()
 	expect((await judge("--feedback", texts, folder)).stdout).toMatch(
 		/Bob\.zip +Bob +Not graded[^]*1 of 3 finished, 1 not graded/,
 	);
+
 	const read = (name: string): string => readFileSync(join(texts, `${name}-feedback.txt`), "utf8");
 	expect(readdirSync(texts)).toHaveLength(3);
 	expect(read("Ann")).toMatch(/^Feedback for Ann\nFile: Ann\.js\n[^]*\u2713 5\.[^]*\u2717 6\.[^]*Hint/);
@@ -173,6 +178,7 @@ test("grading again gives all grades and current feedback, and keeps the lecture
 	const folder = writeFolder(bed.folder(), { "Ann_41_assignsubmission_file_respond.js": "" });
 	const args = ["--csv", "--feedback", `${folder}/feedback/`, folder];
 	expect((await judge(...args)).stderr).toContain('enable "Feedback files"');
+
 	writeFolder(folder, { "feedback/Ann-feedback.txt": "Edited", "bob.js": solutionOf("js") });
 	const { stdout, stderr } = await judge(...args);
 	expect(gradesIn(stdout).map(([rules]) => rules)).toEqual([0, 8]);

@@ -29,6 +29,7 @@ test("each student of a generated class has one row, with exactly their own code
 			const code = rows.map((row) => ("code" in row ? [row.code, ...Object.values(row.helpers)] : []));
 			expect(code, `seed ${seed}, student ${id}`).toEqual([Object.values(work)]);
 		}
+
 		expect(studentCount, `seed ${seed}`).toEqual(students.length);
 		expect(submissions.length, `seed ${seed}`).toEqual(students.length);
 	}
@@ -118,6 +119,7 @@ test(
 				() => `hw${random.integer(1, 3)}`,
 				() => "20260115",
 			].filter(() => random.happens(0.5));
+
 			const endings = random.pick([
 				["respond.py"],
 				["ann.py", "bob.py", "cy.py"],
@@ -130,6 +132,7 @@ test(
 				(_, index) => outer + [...parts.map((part) => part()), 1_001 + index, random.pick(endings)].join("_"),
 			);
 			const { works } = await read({ ...solutionsAt(paths), [paths[1]!]: "def respond(*args):\n    pass\n" });
+
 			// Such names can be exactly those of a student's uploads to Canvas.
 			const mayBeVersions = endings.includes("old.py");
 			const table = works

@@ -21,6 +21,7 @@ describe.each(LANGUAGES)("%s: page and judge agree on a function that", (languag
 		const { statuses } = (await tryRules(code, language)).outcome as Result;
 		const { respond } = new Program(await load(code, language), NO_OBSERVER);
 		const outcomes = await judgeFunction(respond, [answering, pinging, evicting, learning, gossiping, handingOver]);
+
 		// If a node forwards its own PRIME without lowering the ttl, the judge takes the copy for an announcement.
 		const judged = ALL_RULES.filter(({ id }) => id !== "not-back" || statuses.ttl === "holds");
 		const checked = judged.filter(({ id }) => statuses[id] === "holds" || statuses[id] === "fails");

@@ -67,6 +67,7 @@ describe("judge --network", () => {
 			return started.length >= 25 && started;
 		});
 		expect(await judge.end("SIGINT")).toMatchObject({ code: 130 });
+
 		await until("all have ended", () => nodes.every((pid) => !isAlive(pid)));
 		expect(judge.stderr).not.toContain("Error");
 	});

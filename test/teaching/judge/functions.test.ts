@@ -153,7 +153,13 @@ test.each([
 ])("after the judge was suspended for %i ms, a missing answer counts as %s", async (lateMs, is) => {
 	let now = 0;
 	const outcomes: object[] = [];
-	const clock = { now: () => now, sleep: async (ms: number) => void (now += ms + lateMs), pollIntervalMs: 50 };
+	const clock = {
+		now: () => now,
+		sleep: async (ms: number) => {
+			now += ms + lateMs;
+		},
+		pollIntervalMs: 50,
+	};
 	const trial = new Trial({ periods: {}, onOutcome: (_, outcome) => outcomes.push(outcome) } as never, clock as never);
 	trial.processes.push({ ending: null } as never);
 	await trial.checkEventually("pong", () => false, RESPONSE_MS, "no PONG");

@@ -19,6 +19,7 @@ const TAKE_PORTS = preloadArgs(`import { createServer } from "node:net";
 test("a judge without free ports prints one line", skipFor(labSkipReason()), async ({ onTestFinished }) => {
 	const lab = await NetworkLab.open(["teacher"], `${bed.folder()}/hosts`);
 	onTestFinished(() => lab.close());
+
 	const env = { TMPDIR: bed.folder() };
 	for (const options of [[], ["--network"]]) {
 		const judge = bed.run(["judge", ...options, "--", "true", "{port}", "{peers}"], {

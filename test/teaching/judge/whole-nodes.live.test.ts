@@ -31,11 +31,14 @@ async function expectFound([name, level, breaks]: Mistake): Promise<void> {
 		["--level", String(level)],
 	);
 	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));
+
 	for (const { outcome, conversation } of report.checks) {
 		if (outcome === "failed") expect(conversation?.length).toBeGreaterThan(0);
 	}
+
 	expect(report).toMatchObject({ passed: false, code: 1 });
 	if (name !== "dies-on-bad-line") return;
+
 	expect(report.crashes.map(({ ending }) => ending)).toEqual(breaks.map(() => "ended with exit code 1"));
 	expect(report.crashes.map(({ stderr }) => stderr).join()).toContain("JSONDecodeError");
 }
@@ -92,6 +95,7 @@ test.concurrent.each([
 	const report = await judgeInTurn(command, ["--level", String(level)]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 	expect(report.crashes).toEqual([]);
+
 	const expected = Object.entries(CHECKS).filter(([, check]) => check.level <= level);
 	expect(report.checks.map(({ id }) => id)).toEqual(expected.map(([id]) => id));
 	expect(report).toMatchObject({ passed: true, code: 0 });

@@ -42,9 +42,11 @@ async function expectCardsToMatch(page: Page, ports: number[]) {
 			const card = page.getByRole("article", { name: String(port) });
 			expect(await card.locator(".largest sup").innerText()).toBe(String(largest));
 			expect(await card.locator(".finder").innerText()).toContain(largest > 2 ? String(finder) : "nobody");
+
 			const shownPeers = await card.locator("[data-peer] > :first-child").allInnerTexts();
 			expect(shownPeers.toSorted()).toEqual(Object.keys(peers).toSorted());
 		}
+
 		return true;
 	});
 }

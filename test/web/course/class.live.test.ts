@@ -128,6 +128,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		sendMessage(socket, { type: "joins", name: "Emil", key: "1" });
 		await until("he has joined", () => student("Emil"));
 		sendMessage(socket, { type: "ends", words: `KeyError: ${"long".repeat(50)}` });
+
 		const { page } = await openPage(browser, `http://127.0.0.1:${http}/`, { viewport: { width: 390, height: 800 } });
 		await page.getByText("KeyError").waitFor();
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);

@@ -65,10 +65,12 @@ describe("the exercise", skipFor(noBrowser), () => {
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
 		expect(await countPassedRules()).toBe(0);
 		expect(await rules().count()).toBe(9);
+
 		for (const word of ["PING", "PRIME", "forwards", "ttl 0"]) {
 			await panel().locator("p", { hasText: word }).waitFor();
 			await panel().getByRole("button").first().click();
 		}
+
 		expect(await page.getByText("// in line 6").count()).toBe(1);
 		expect(await panel().innerText()).toContain("5001 Cole gets a PING from 5002 Robinson");
 		expect(await page.locator(".rules .fails").count()).toBe(1);
@@ -88,6 +90,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 		await returning.evaluate(`localStorage.setItem("gimps-node respond", ${JSON.stringify(draft)})`);
 		await returning.reload();
 		expect(await returning.getByRole("textbox", { name: "respond" }).inputValue()).toContain("that it gets");
+
 		await returning.getByText("// in line 6").waitFor();
 		await returning.context().close();
 	});
@@ -99,11 +102,14 @@ describe("the exercise", skipFor(noBrowser), () => {
 			await phone.locator("main[aria-busy=false]").waitFor();
 			await feedback.getByRole("button", { name, exact: true }).tap();
 		};
+
 		const [uncomment, sender, finder] = ["Remove the //", "message.msg_forwarder", "message.msg_originator"];
 		for (const name of ["Skip", "Hint"]) await tap(name);
 		expect(await feedback.getByText(/^Hint \d/).count()).toBe(1);
+
 		for (const name of [uncomment, uncomment, sender]) await tap(name);
 		await feedback.getByText(`No: ${sender} is`).waitFor();
+
 		const steps = [
 			["state.id", sender],
 			[uncomment, finder, "Add a condition", "message.data > state.biggest_prime"],
@@ -138,6 +144,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 			await step.focus();
 			await page.keyboard.press("Enter");
 		}
+
 		await page.getByRole("heading", { name: "network of 12" }).waitFor();
 		await page.getByRole("link", { name: "100 complete nodes" }).focus();
 		await page.keyboard.press("Enter");
@@ -155,6 +162,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 			(await editor().inputValue()).replace("state, state.peers, find", "state, randomPeers(state, 4), find"),
 		);
 		expect(await panel().innerText()).toContain("random fan-out");
+
 		await page.getByRole("link", { name: "Exercise" }).click();
 		await expect.poll(() => editor().inputValue()).toContain("evict_stale_peers");
 	});
@@ -178,6 +186,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 
 	test("a device that is slow to compile the code does not make it endless, but a loop at its top level does", async () => {
 		const slow = await open();
+
 		// In each new worker, the first module takes longer to import than a call may take.
 		const delay = `{ const { createObjectURL: create } = URL;
 			let pauseMs = 2500;
@@ -193,6 +202,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 		expect(await slow.getByRole("heading").allInnerTexts()).toContainEqual(
 			expect.stringContaining("forget each other"),
 		);
+
 		await slow.getByRole("textbox", { name: "respond" }).fill(`while (true);\n${SOLUTION}`);
 		await slow.getByText("The file never finishes loading.").waitFor();
 		await slow.context().close();
@@ -203,6 +213,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 		await page.workers()[0]!.evaluate('addEventListener("message", () => { throw new Error("out of order"); })');
 		await write(SOLUTION);
 		expect(await page.locator("#code-error").innerText()).toMatch(/your code is not the cause.*out of order/);
+
 		await page.getByRole("button", { name: "Try again" }).click();
 		await page.getByRole("heading", { name: "network of 12" }).waitFor();
 	});
@@ -283,6 +294,7 @@ if __name__ == "__main__":
 			expect(await page.locator("#code-error").innerText()).toMatch(
 				/^Line \d+: NameError: name 'STATES' is not defined/,
 			);
+
 			await write("def respond(:\n");
 			expect(await page.locator("#code-error").innerText()).toMatch(/^Line 1: .*cannot be loaded: SyntaxError/);
 			expect(await write("def respond(*message):\n\twhile True: pass\n")).toBe(0);
@@ -297,14 +309,18 @@ if __name__ == "__main__":
 	test("an example leaves the draft alone, and the browser can undo what a button did", async () => {
 		await write(SOLUTION);
 		await page.getByLabel("Examples").selectOption({ label: "credits the forwarder" });
+
 		// Seven required rules and the bonus rule.
 		expect(await countPassedRules()).toBe(8);
+
 		await editor().focus();
 		await page.keyboard.press("Control+Z");
 		expect(await editor().inputValue()).toBe(SOLUTION);
+
 		await page.getByLabel("Examples").selectOption("start");
 		await page.getByRole("button", { name: "Back to my code" }).click();
 		await expect.poll(() => editor().inputValue()).toBe(SOLUTION);
+
 		await page.getByLabel("Examples").selectOption("start");
 		await page.reload();
 		expect(await editor().inputValue()).toBe(SOLUTION);
@@ -334,6 +350,7 @@ if __name__ == "__main__":
 			await page.getByRole("heading", { name: "forget each other" }).waitFor();
 			expect(await accessibilityViolations(page)).toEqual([]);
 			expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
+
 			await page.getByRole("button", { name: "Write them myself" }).scrollIntoViewIfNeeded();
 			const { y, height } = (await panel().boundingBox())!;
 			expect(y).toBeGreaterThanOrEqual(0);
@@ -352,12 +369,14 @@ if __name__ == "__main__":
 			});
 			await page.getByRole("button", { name: "Python" }).click();
 			await editor().fill("def respond(*message): pass");
+
 			await page.evaluate('location.hash = "nodes=5&function=own"');
 			await page.locator("select[aria-label=nodes]").waitFor();
 			await page.evaluate('location.hash = "exercise"');
 			await editor().waitFor();
 			hasLeft.resolve();
 			await countPassedRules();
+
 			// Only the worker that tries the function is left.
 			await expect.poll(() => page.workers().length).toBe(1);
 		} finally {
@@ -371,10 +390,12 @@ if __name__ == "__main__":
 			await reopen({}, `${server.url}/gossip.html`);
 			expect(await write(SOLUTION)).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
+
 			await page.route("**/pyodide.js", (route) => route.abort());
 			await page.getByRole("button", { name: "Python" }).click();
 			await page.getByText("needs the file pyodide.js").waitFor();
 			await page.unroute("**/pyodide.js");
+
 			// The next change of the function loads Python again.
 			await editor().press("End");
 			await editor().press("Enter");
@@ -383,9 +404,11 @@ if __name__ == "__main__":
 			await page.getByRole("button", { name: "JavaScript" }).click();
 			expect(await countPassedRules()).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
+
 			const request = `const request = new XMLHttpRequest(); request.open("GET", "${server.url}/nodes", false);`;
 			await write(`${request}\ntry { request.send(); } catch { throw new Error("no way out"); }\n${SOLUTION}`);
 			expect(await page.locator("#code-error").innerText()).toContain("no way out");
+
 			await write(`await null;\n${SOLUTION}`);
 			expect(await page.locator("#code-error").innerText()).toContain('cannot run "await" outside a function');
 		} finally {

@@ -50,15 +50,18 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		await page.locator("a[download], [role=alert]").waitFor();
 		expect(await page.getByRole("alert").allTextContents()).toEqual([]);
 		expect(await page.getByText(/^Found \d+ students\.$/).count()).toBe(1);
+
 		const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("as CSV").click()]);
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
 		expect(await accessibilityViolations(page)).toEqual([]);
+
 		return readFileSync(await download.path(), "utf8");
 	}
 
 	test("gives the same table as the command", { timeout: 300_000 }, async () => {
 		// These take the longest, and the tests below have endless loops and patched classes, too.
 		const isSlow = (name: string): boolean => /^(a |\w loops)/.test(name);
+
 		// The remark names the line at which the time ran out, so here the endless loop has only one.
 		const endless = solutionOf("py").replace(/^( +)if ttl > 0:/m, "$1while ttl > 0: pass\n$&");
 		const files = Object.entries({ ...HANDED_IN, "d loops.py": endless }).filter(
@@ -104,6 +107,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		await page.getByLabel("Template zip or files").setInputFiles(join(files, "ann/example.js"));
 		await page.getByText("pass in 0 of 1 submission").waitFor();
 		expect(await page.locator("td.file").allTextContents()).toEqual(["respond.js"]);
+
 		await page.getByRole("button", { name: "Remove the template" }).click();
 		await page.getByText("pass in 1 of 1 submission").waitFor();
 	});
@@ -119,9 +123,11 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		const requests: string[] = [];
 		const server = createServer((request, response) => response.end(String(requests.push(request.url!))));
 		await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+
 		const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 		const secret = join(folder, "secret.js");
 		writeFileSync(secret, 'throw new Error("SECRET");');
+
 		const tries = `const seen = [];
 			for (const url of ${JSON.stringify([url, pathToFileURL(secret).href])}) {
 				const get = () => { const request = new XMLHttpRequest(); request.open("GET", url, false); request.send(); return request.responseText; };
@@ -140,6 +146,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 			"7 correct.js": solutionOf("js"),
 		});
 		const rows = (await gradeInPage(submissions)).trim().split("\r\n").slice(1);
+
 		server.close();
 		expect(rows.map((row) => row.split(",")[1])).toEqual(["no", "no", "no", "no", "no", "yes", "yes"]);
 		expect(rows[0]).toContain("has read nothing");
@@ -154,6 +161,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		});
 		const page = await context.newPage();
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+
 		// Playwright gives up a page when one of its frames crashes, so the text is read directly.
 		const devTools = await page.context().newCDPSession(page);
 		const text = async (): Promise<unknown> =>

@@ -11,8 +11,10 @@ test("a heartbeat is sent before the student's code runs, so that the page notic
 	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
 	vi.stubGlobal("postMessage", postMessage);
 	vi.stubGlobal("reportError", postMessage);
+
 	// A static import would run before the stand-ins exist.
 	await vi.importActual("../../../src/web/course/class/student-worker.ts");
+
 	// Loading JavaScript redirects the console.
 	vi.stubGlobal("console", { ...console });
 	page.dispatchEvent(

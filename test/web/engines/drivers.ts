@@ -49,9 +49,11 @@ async function chromium({ prefix, home }: Place, isAnimated: boolean): Promise<D
 	const script = join(home, "chromium");
 	const program = isFullSweep ? CHROMIUM : HEADLESS_SHELL;
 	writeFileSync(script, `#!/bin/sh\nexec ${prefix.join(" ")} ${program} "$@"\n`, { mode: 0o755 });
+
 	const browser = await launch(script);
 	const page = await browser.newPage({ reducedMotion: isAnimated ? "no-preference" : "reduce" });
 	page.setDefaultTimeout(TIMEOUT_MS);
+
 	const errors: string[] = [];
 	page.on("pageerror", (error) => errors.push(error.message));
 	return {
@@ -225,6 +227,7 @@ function start(
 	});
 	let stderr = "";
 	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr = (stderr + text).slice(-2_000)));
+
 	const ended = once(child, "exit");
 	const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
 	return {

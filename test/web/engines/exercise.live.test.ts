@@ -30,17 +30,21 @@ const MISTAKES = {
 for (const engine of enginesOf("firefox", "webkit")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("the exercise shows errors with their lines, and leads to the challenge", { timeout: 900_000 }, async () => {
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
+
 			const tab = await room.browser(engine);
 			const screenshot = (name: string) =>
 				SCREENSHOTS !== undefined && tab.screenshot(join(SCREENSHOTS, `${engine}-${name}.png`));
 			await tab.goto(`${pathToFileURL(file).href}#exercise`);
 			await tab.click("button", "Skip");
+
 			// The gate runs Python in WebKit only in grading.live.test.ts.
 			for (const language of isFullSweep || engine === "firefox" ? (["js", "py"] as const) : (["js"] as const)) {
 				await (language === "js" ? tab.resize(1_366, 768) : tab.resize(390, 664));
@@ -68,6 +72,7 @@ for (const engine of enginesOf("firefox", "webkit")) {
 				await tab.click(".feedback button", "Continue to the challenge");
 				await tab.waitFor(".feedback", "90 of 100 nodes with 1,871 messages");
 			}
+
 			expect(await tab.errors()).toEqual([]);
 		});
 	});

@@ -8,18 +8,22 @@ import { skipFor } from "../../helpers/skip.ts";
 for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("gossip.html spreads a rumour, also in a network that the reader chooses", async () => {
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
+
 			const tab = await room.browser(engine, "phone", { isAnimated: true });
 			await tab.resize(390, 664);
 			await tab.goto(pathToFileURL(file).href);
 			await tab.waitFor("h1", "Can you stop the rumour?");
 			await tab.waitFor(".caption", /all 12 nodes in \d+ ms\. .*25 messages/);
 			for (const button of ["Replay", "Start over"]) expect(await tab.isOnFirstScreen("button", button)).toBe(true);
+
 			await tab.fill("select[aria-label=nodes]", "20");
 			await tab.waitFor(".caption", "all 20 nodes");
 			expect(await tab.errors()).toEqual([]);

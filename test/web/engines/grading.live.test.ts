@@ -25,18 +25,22 @@ const CHOOSE_FILES = `(() => {
 for (const engine of enginesOf("webkit")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("gossip.html grades a zip with JavaScript and Python", { timeout: 500_000 }, async () => {
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
+
 			const tab = await room.browser(engine);
 			await tab.goto(`${pathToFileURL(file).href}#grade`);
 			await tab.waitFor("input[multiple]");
 			await tab.evaluate(CHOOSE_FILES);
 			await until("grading has ended", () => tab.waitFor("a[download], [role=alert]"), 300_000);
 			expect(await tab.waitFor("main")).toContain("pass in 2 of 3 submissions");
+
 			await tab.evaluate(CHOOSE_LAYOUT);
 			await tab.waitFor("main", "pass in 2 of 4 submissions");
 		});

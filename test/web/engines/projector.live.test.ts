@@ -15,16 +15,20 @@ const screenshots = process.env["SCREENSHOTS"];
 for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("the network, the invitation, the hardest rule and all students fit on a screen of 1280 x 720", async () => {
 			const [http, port] = [await room.port(), await room.port()];
 			const teacher = room.run(["class", "--http", http, "--port", port, "--data-dir", room.folder()]);
 			await until("the class is open", () => teacher.stderr.includes("students join"));
+
 			const tab = await room.browser(engine, "laptop");
 			await tab.resize(1_280, 720);
 			await tab.goto(`http://127.0.0.1:${http}/`);
+
 			const students: ScriptedStudent[] = [];
 			for (const size of engine === "chromium" ? [6, 60, 100] : [60]) {
 				for (let index = students.length; index < size; index++) {
@@ -32,6 +36,7 @@ for (const engine of enginesOf("chromium")) {
 					const passed = RULES_PASSED[index % RULES_PASSED.length]!;
 					const rules = Array.from({ length: 9 }, (_, rule) => rule < passed);
 					const next = passed === 9 ? "" : `This is the text of rule ${passed + 1}, as the student's page has it.`;
+
 					student.startNode();
 					student.send(
 						index === 5
@@ -40,26 +45,31 @@ for (const engine of enginesOf("chromium")) {
 					);
 					students.push(student);
 				}
+
 				const stuck = students.filter((_, index) => RULES_PASSED[index % RULES_PASSED.length] === 4).length;
 				await tab.waitFor(".stuck", `${stuck} of ${size} are at rule 5`);
 				await tab.waitFor(`[data-node="${students.at(-1)?.id}"]:not(.absent)`);
+
 				if (size === 60) {
 					students[0]!.sayToAll({ msg_type: "PRIME", msg_id: 1, ttl: 2, data: 127 });
 					students[1]!.send({ type: "ends", words: "NameError: name 'ttl' is not defined" });
 					students[2]!.socket.destroy();
 					await tab.waitFor(".health", "58 of 60 students here");
 					await tab.waitFor(".caption", "Ada found");
+
 					for (const [index, student] of students.slice(3, 9).entries()) {
 						student.send({ type: "scores", messages: 600 + index });
 					}
 					await tab.waitFor(".ranking", "604");
 				}
+
 				if (screenshots !== undefined) await tab.screenshot(join(screenshots, `projector-${engine}-${size}.png`));
 				for (const part of [".ring", ".join .qr", ".join code", ".stuck", ".students"]) {
 					expect(await tab.isOnFirstScreen(part), part).toBe(true);
 				}
 				expect(await tab.evaluate('document.querySelectorAll(".students li").length')).toBe(size);
 			}
+
 			await tab.waitFor(".join .address", `${LAPTOP}:8090`);
 			expect(await tab.errors()).toEqual([]);
 		});

@@ -82,6 +82,7 @@ export class Room {
 		const server = createServer().listen(port, "127.0.0.1");
 		// Another test run on this machine may have just taken the port.
 		if (!(await once(server, "listening").catch(() => false))) return this.port(host);
+
 		const [file, ...args] = [...this.lab.onNetworkOf(host), process.execPath, "-e", RELAY_SOURCE];
 		const relay = spawn(file, args, { stdio: ["ignore", "ignore", "inherit", "ipc"] });
 		this.#relays.push(relay);

@@ -17,7 +17,9 @@ const ROUTINE = `def send_pings_to_everyone():
 for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("a student's node answers and pings with functions in Python", async () => {

@@ -14,7 +14,9 @@ const screenshots = process.env["SCREENSHOTS"];
 for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
+		beforeEach(async () => {
+			room = await Room.open();
+		});
 		afterEach(() => room.close());
 
 		test("a student joins, solves the exercise, sees the class, and stays the same node on another Wi-Fi", async () => {

@@ -99,14 +99,17 @@ for (const engine of enginesOf("chromium")) {
 			await tab.evaluate(importScript("0928ff9b"));
 			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
 			expect((await visitorsLink()).peer).toBe(VISITOR_ID);
+
 			const firstProgress = await until(
 				"the test runs",
 				async () => (await tab.evaluate<number | null>(`document.querySelector("progress")?.value`)) || undefined,
 			);
 			expect(firstProgress).toBeGreaterThan(94_266 / 216_103);
 			await until("the old results have arrived", async () => ((await state()).search?.records ?? 0) >= 133);
+
 			// The rest of the test takes long, so one engine suffices.
 			if (engine !== "chromium") return;
+
 			await until("its result has arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
 			const results = room.run(["results", "--all", "--data-dir", folder]);
 			await results.ended;

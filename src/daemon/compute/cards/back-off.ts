@@ -40,9 +40,11 @@ export class BackOff {
 		const failures = (this.#failedTests.get(exponent)?.failures ?? 0) + 1;
 		const test = { failures, reason, ms: doubled(failures) };
 		dropOldest(this.#failedTests.set(exponent, { ...test, until: now + test.ms }), MAX_FAILED_TESTS);
+
 		const inRow = this.#failedInRow.push(exponent);
 		const isOnlyThisTest = hasOtherTest && this.#failedInRow.every((each) => each === exponent);
 		if (inRow < TEST_FAILURES_BEFORE_PAUSE || isOnlyThisTest) return { test };
+
 		return { test, card: { failures: inRow, reason, ms: doubled(inRow - 1) } };
 	}
 

@@ -152,10 +152,12 @@ export class Dispatcher<Program extends Worker> {
 	/** Runs a test that at least one external program supports. The test waits while those programs' GPUs are failing. */
 	async test(steps: Steps<Program>): Promise<TestResult> {
 		if (steps.state === "proved") return this.check(steps.verify);
+
 		for (let isFactored = steps.state === "begun"; ; isFactored = true) {
 			const turn = await this.#factorUntilTurn(steps, isFactored);
 			if (turn === "processor") return steps.runOnProcessor().finally(() => this.#release(turn));
 			if ("factor" in turn) return turn;
+
 			const { now } = this.#dependencies;
 			const startedAt = now();
 			try {
@@ -167,6 +169,7 @@ export class Dispatcher<Program extends Worker> {
 			} finally {
 				this.#release(turn);
 			}
+
 			return this.#verify(turn, steps);
 		}
 	}
@@ -213,10 +216,12 @@ export class Dispatcher<Program extends Worker> {
 			onTurn: () => turn.abort(),
 		};
 		this.#waiting.add(test);
+
 		let usesPlace = false;
 		try {
 			const factored = await this.#factor(test, signal);
 			if (factored !== undefined) return factored;
+
 			if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
 			steps.signal.throwIfAborted();
 			usesPlace = true;
@@ -231,6 +236,7 @@ export class Dispatcher<Program extends Worker> {
 		const { exponent, suits, factor } = test.steps;
 		const programs = this.#dependencies.programs.filter(suits);
 		this.#dispatch();
+
 		while (test.factoring !== "done" && !signal.aborted) {
 			const isQuick = test.factoring === "quick";
 			const seconds = Math.min(...programs.map((program) => program.secondsPerTest(exponent)));
@@ -239,9 +245,11 @@ export class Dispatcher<Program extends Worker> {
 				if (!signal.aborted) throw error;
 			});
 			if (factored !== undefined) return factored;
+
 			test.factoring = isQuick ? "deep" : "done";
 			this.#dispatch();
 		}
+
 		return undefined;
 	}
 
@@ -273,12 +281,14 @@ export class Dispatcher<Program extends Worker> {
 			const testSeconds = Math.max(MIN_JUDGED_SECONDS, program.secondsPerTest(steps.exponent));
 			return factoring !== "done" && this.#dependencies.now() - since > 1_000 * LATE_SHARE * testSeconds;
 		};
+
 		const suitable = this.#waitingFor(slot);
 		const next =
 			suitable.find(({ steps }) => steps.state === "begun") ??
 			suitable.find(({ factoring }) => factoring === "done") ??
 			suitable.find((test) => test.factoring === "deep" || isLate(test));
 		if (next === undefined) return;
+
 		const { exponent } = next.steps;
 		if (isLate(next)) this.#onBehind(program, exponent, `M${exponent} is tested before its factoring has ended`);
 		slot.running = exponent;
@@ -334,6 +344,7 @@ export class Dispatcher<Program extends Worker> {
 		if (error instanceof CardError) {
 			return this.#pause(slot, { ...slot.backOff.onCardFailure(now(), error.message), needsTrial: true });
 		}
+
 		const hasOtherTest = (slot.running ?? exponent) !== exponent || this.#waitingFor(slot).length > 0;
 		const { test, card } = slot.backOff.onTestFailure(now(), exponent, error.message, hasOtherTest);
 		after(test.ms + TIMER_MARGIN_MS, () => this.#dispatch());
@@ -344,10 +355,12 @@ export class Dispatcher<Program extends Worker> {
 		const { emit, after } = this.#dependencies;
 		const { failures, reason, ms } = pause;
 		slot.pause = pause;
+
 		// A failing GPU may be retried twice a minute for days, so only failures 1, 2, 4, 8 and so on are logged.
 		if (!pause.needsTrial || Number.isInteger(Math.log2(failures))) {
 			emit("program-paused", { program: slot.program.name, failures, seconds_paused: ms / 1_000, reason });
 		}
+
 		after(ms, () => this.#endPause(slot, pause));
 		this.#dispatch();
 	}
@@ -357,12 +370,15 @@ export class Dispatcher<Program extends Worker> {
 	 */
 	#endPause(slot: Slot<Program>, pause: Pause): void {
 		if (slot.pause !== pause || pause.isInTrial === true) return;
+
 		const end = (): void => {
 			if (slot.pause === pause) slot.pause = null;
 			this.#dispatch();
 		};
+
 		const [{ steps } = {}] = this.#waitingFor(slot);
 		if (!pause.needsTrial || steps === undefined) return end();
+
 		pause.isInTrial = true;
 		void steps
 			.tryOut(slot.program)

@@ -52,7 +52,9 @@ export async function createProgramEngine(
 		workers: options.workers,
 		emit,
 		now: () => performance.now(),
-		after: (ms, callback) => void setTimeout(callback, ms).unref(),
+		after: (ms, callback) => {
+			setTimeout(callback, ms).unref();
+		},
 	});
 	const closing = new AbortController();
 	/** The pending result of the latest test sent to the dispatcher, by exponent. */
@@ -64,8 +66,10 @@ export async function createProgramEngine(
 	function test(exponent: number, { planProof, isConfirmation, ...request }: SearchOptions = {}): Promise<TestResult> {
 		if (isConfirmation === true) return dispatcher.check(() => confirm(checking, exponent, request));
 		if (planProof === undefined) return dispatcher.onProcessor(() => own.test(exponent, request));
+
 		const signal = AbortSignal.any([closing.signal, request.signal ?? closing.signal]);
 		const parts = { programs: ableTo(exponent), own, factoring, emit };
+
 		// Wait for any earlier, cancelled run of this exponent, because its program may still be saving in the same folder.
 		const result: Promise<TestResult> = Promise.allSettled([running.get(exponent) ?? Promise.resolve()])
 			.then(() => stepsOfTest(folderOf(exponent), { ...request, planProof, signal }, parts))

@@ -68,6 +68,7 @@ export function followLog(path: string, onLine: (line: string) => void): () => v
 export function readEnd(path: string, position = 0): { readonly text: string; readonly end: number } {
 	const file = attempt(() => openSync(path, "r"), undefined);
 	if (file === undefined) return { text: "", end: position };
+
 	try {
 		const { size } = fstatSync(file);
 		const start = Math.max(size < position ? 0 : position, size - MAX_READ_BYTES);

@@ -71,6 +71,7 @@ export class ProgramWorker {
 		this.name = options.name;
 		this.program = program;
 		this.#options = options;
+
 		const { size, mtimeMs } = statSync(program.path);
 		const id = hash("sha256", JSON.stringify([this.name, program.path, program.extraArguments, size, mtimeMs]));
 		this.#file = join(options.dataDir, "programs", `${program.name}-${id.slice(0, 12)}.json`);
@@ -98,6 +99,7 @@ export class ProgramWorker {
 		await folder.untilUnused();
 		await folder.remove();
 		folder.write({ saveFormat, power: defaultPower(exponent), done: 0, seconds: 0 });
+
 		try {
 			const ending = await this.run(folder, signal, () => {});
 			const { prime, res64 } = await this.verify(folder, ending, { signal });
@@ -105,6 +107,7 @@ export class ProgramWorker {
 		} finally {
 			await folder.remove();
 		}
+
 		this.#speed = {};
 		this.#storeSpeed();
 	}
@@ -131,13 +134,16 @@ export class ProgramWorker {
 		// Delete any leftover proof file, because the program may have been stopped while writing it.
 		const partial = folder.findProof();
 		if (partial !== undefined) await rm(partial);
+
 		const doneBefore = folder.read()!.done;
 		const { ending, furthest } = await this.#follow(folder, signal, onIteration);
 		signal.throwIfAborted();
+
 		if (await hasCompleteProof(folder)) {
 			await folder.removeResidues();
 			return ending;
 		}
+
 		const what = folder.findProof() === undefined ? "no proof" : "an incomplete or unusable proof";
 		const hasResult = readResultLine(this.program, folder.path) !== "";
 		// Remove the folder if there is nothing to resume: the program never started, or it finished and deleted its saves.
@@ -145,6 +151,7 @@ export class ProgramWorker {
 		else this.checkDisk(folder);
 		if (hasResult) throw this.#failure(what, folder, ending);
 		if (furthest === 0) throw this.#failure(what, folder, ending, "nothing");
+
 		throw this.#failure(what, folder, ending, furthest / folder.exponent > doneBefore ? "further" : "same");
 	}
 
@@ -164,6 +171,7 @@ export class ProgramWorker {
 			await folder.remove();
 			throw this.#failure(`a wrong proof (${reason})`, folder, ending);
 		};
+
 		const verdict = await this.#options.processor
 			.verifyProof(folder.findProof() ?? join(folder.path, "*.proof"), options)
 			.catch((error: unknown) => {
@@ -172,6 +180,7 @@ export class ProgramWorker {
 			});
 		if (verdict.refusal !== null) return discard(verdict.refusal);
 		if (verdict.base !== 3) return discard("peers accept only base 3");
+
 		const { prime, res64, proof } = verdict;
 		const history = { seconds: folder.read()?.seconds ?? 0, errors: 0, roundOff: 0, transformLength: 0 };
 		const report = reportIfAgreeing(readResultLine(this.program, folder.path), verdict);
@@ -198,6 +207,7 @@ export class ProgramWorker {
 			attempt(() => folder.write({ ...state, done, seconds }), undefined);
 			this.#storeSpeed();
 		};
+
 		let first: { readonly iteration: number; readonly at: number } | undefined;
 		const onIteration = (iteration: number): void => {
 			const at = performance.now();
@@ -206,14 +216,18 @@ export class ProgramWorker {
 			furthest = Math.max(furthest, iteration);
 			this.squarings += Math.max(0, iteration - Math.round(current.done * exponent));
 			current.done = iteration / exponent;
+
 			if (at - first.at >= MIN_MEASURED_MS && !this.needsSelfTest) {
 				this.#speed = { exponent, msPerIteration: (at - first.at) / (iteration - first.iteration) };
 			}
+
 			if (at - storedAt >= STORE_INTERVAL_MS) store();
 			report(iteration);
 		};
+
 		const { path, extraArguments } = this.program;
 		const run = { exponent, power: state.power, folder: folder.path, path, extraArguments, threads, throttle };
+
 		// Stop the program when the disk fills up. Otherwise it may skip a residue file, and fail to build its proof days
 		// later.
 		const diskFull = new AbortController();
@@ -224,6 +238,7 @@ export class ProgramWorker {
 		const stop = AbortSignal.any([signal, diskFull.signal]);
 		const timeoutMsAt = (iteration: number): number => this.#timeoutMs(exponent, iteration);
 		this.current = current;
+
 		try {
 			const ending = await runProgram(this.program, run, { nice, signal: stop, timeoutMsAt, onIteration });
 			return { ending, furthest };
@@ -266,6 +281,7 @@ function reportIfAgreeing(
 	const hasResidue = prime || String(line["res64"]).toUpperCase() === res64;
 	const agrees = Number(line["exponent"]) === exponent && line["status"] === (prime ? "P" : "C") && hasResidue;
 	if (!agrees) return { programLine: "", shift: 0 };
+
 	const shift = Number(line["shift-count"]);
 	return { programLine, shift: Number.isInteger(shift) && shift > 0 && shift < exponent ? shift : 0 };
 }

@@ -31,6 +31,7 @@ export interface Program extends ProgramKind {
 export async function recognise(command: string, signal: AbortSignal): Promise<Program> {
 	const { path, args } = splitCommand(command);
 	checkExecutable(path);
+
 	const help = await askForHelp(path, signal);
 	// Fall back to the file name, because a program that lacks a shared library prints no help. Its self-test reports
 	// that later.
@@ -44,10 +45,12 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 			`--program: ${path} does not respond to -h like PRPLL, PrMers or mprime; ${lastLines.quote()}`,
 		);
 	}
+
 	const refused = args.find((word) => kind.refused.test(word));
 	if (refused !== undefined) {
 		throw new UsageError(`--program: omit ${refused}: the node chooses the work and the folder for ${kind.name}`);
 	}
+
 	const isEngine = (word: string): boolean => kind.engines?.any.test(word) === true;
 	if (kind.engines !== undefined && !args.some(isEngine)) args.push(kind.engines.preferred);
 	return { ...kind, path, extraArguments: args, saveFormat: [kind.name, ...args.filter(isEngine)].join(" ") };
@@ -107,12 +110,15 @@ async function askForHelp(path: string, signal: AbortSignal): Promise<string[]> 
 			nice: 0,
 			signal: AbortSignal.any([signal, timeout.signal]),
 			graceMs: 0,
-			onLine: (line) => void (lines.length < MAX_HELP_LINES && lines.push(line)),
+			onLine: (line) => {
+				if (lines.length < MAX_HELP_LINES) lines.push(line);
+			},
 		});
 	} finally {
 		clearTimeout(timer);
 		rmSync(folder, { recursive: true, force: true });
 	}
+
 	signal.throwIfAborted();
 	return lines;
 }

@@ -36,23 +36,28 @@ export async function runProgram(
 	const { folder, exponent } = run;
 	const settings = program.settingsFor(run);
 	prepareFolder(program, folder, settings);
+
 	const lastLines = new LastLines();
 	let latest = 0;
 	let furthest = 0;
 	let rollbacks = 0;
+
 	// Stall time is counted in polls, which excludes any time that the machine spends suspended.
 	let stalledMs = 0;
 	let finishedMs = 0;
+
 	const onLine = (line: string): void => {
 		lastLines.add(line);
 		const iteration = Math.min(exponent, Number(program.progress.exec(line)?.[1] ?? latest));
 		if (iteration === latest) return;
+
 		if (iteration < latest) rollbacks++;
 		if (iteration > furthest) [furthest, rollbacks] = [iteration, 0];
 		latest = iteration;
 		stalledMs = 0;
 		onIteration(iteration);
 	};
+
 	const readLog = program.logFile === undefined ? undefined : followLog(join(folder, program.logFile), onLine);
 	const stop = new AbortController();
 	let ending = "";
@@ -60,9 +65,11 @@ export async function runProgram(
 		stalledMs += POLL_INTERVAL_MS;
 		readLog?.();
 		if (readResultLine(program, folder) !== "") finishedMs += POLL_INTERVAL_MS;
+
 		if (stalledMs > timeoutMsAt(latest)) {
 			ending ||= `it was stopped after ${Math.floor(stalledMs / 1_000)} s without progress (--program-timeout); `;
 		}
+
 		if (rollbacks > MAX_ROLLBACKS) ending ||= `it was stopped because it keeps going back from iteration ${furthest}; `;
 		if (ending !== "" || finishedMs > EXIT_AFTER_RESULT_MS) stop.abort();
 	}, POLL_INTERVAL_MS);
@@ -74,6 +81,7 @@ export async function runProgram(
 		graceMs: Math.min(GRACE_MS, timeoutMsAt(0)),
 		onLine,
 	}).finally(() => clearInterval(timer));
+
 	readLog?.();
 	return ending + lastLines.quote();
 }

@@ -55,10 +55,12 @@ export function prpllSettings({ exponent, power, path, extraArguments }: Run): S
 	// PRPLL reads the -pool folder's settings first, and uses the pool's tune.txt only as a fallback.
 	const pool = ownConfig.flatMap(optionsInLine).findLast(([name]) => name === "-pool")?.[1];
 	const pools = pool === undefined ? [] : [pool];
+
 	const applies = ([name, value = ""]: Option): boolean => {
 		if (name === "-fft") return suits(exponent, largestExponentOf(value));
 		return name !== "-log" && !PRPLL_REFUSED.test(name);
 	};
+
 	// Remove the options that do not apply to this run. A line that starts with "!" holds definitions for one transform,
 	// and is kept unchanged.
 	const filter = (line: string): string =>
@@ -94,9 +96,11 @@ export function prmersSettings({ exponent, power, path, extraArguments }: Run): 
 	const adapt = (option: Option): readonly string[] => {
 		const [name, value = ""] = option;
 		if (name === "-kernelpath") return [name, resolveUsersPath(value, path)];
+
 		const isForced = /^-(aevum|aevum-fft|pfa(?!-off).*)$/.test(name);
 		if (!isForced) return option;
 		if (!hasAevum) return ["-engine-marin"];
+
 		const isSuitable = name === "-aevum-fft" ? suits(exponent, largestExponentOf(value)) : exponent >= MIN_PFA_EXPONENT;
 		return isSuitable ? option : ["-aevum"];
 	};

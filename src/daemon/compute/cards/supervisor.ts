@@ -32,6 +32,7 @@ export async function runSupervised(command: readonly string[], options: Supervi
 	const { folder, nice, signal, graceMs, onLine } = options;
 	if (signal.aborted) return;
 	const main = fileURLToPath(new URL(`./supervisor-main${extname(import.meta.url)}`, import.meta.url));
+
 	// Fall back to `node` on the PATH if an upgrade has deleted the executable that started this process.
 	const node = existsSync(process.execPath) ? process.execPath : "node";
 	const child = spawn(node, ["--no-warnings", main, `${nice}`, `${graceMs}`, ...command], {
@@ -44,9 +45,14 @@ export async function runSupervised(command: readonly string[], options: Supervi
 		stream.setEncoding("utf8").on("data", (text: string) => lines.add(text));
 		stream.on("end", () => lines.end());
 	}
+
 	// Kill the whole process group, so that the external program does not survive if someone kills only the supervisor.
 	child.on("exit", () => killGroup(child.pid!));
-	const stop = (): void => void child.stdin.destroy();
+
+	const stop = (): void => {
+		child.stdin.destroy();
+	};
+
 	signal.addEventListener("abort", stop);
 	await once(child, "close").finally(() => signal.removeEventListener("abort", stop));
 }

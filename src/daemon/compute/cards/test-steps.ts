@@ -103,9 +103,11 @@ export async function stepsOfTest(
 			} catch (error) {
 				if (!signal.aborted) reportWaiting();
 				if (!(error instanceof RunError) || error.reached === "same" || error.reached === "result") throw error;
+
 				failedStarts = error.reached === "nothing" ? failedStarts + 1 : 0;
 				const hasGivenUp = failedStarts >= STARTS_ON_WORKING_CARD;
 				if (hasGivenUp && !isBegun) throw error;
+
 				if (failedStarts <= 1) emit("search-failed", { err: error });
 				if (failedStarts > 0) await worker.tryOut(exponent, signal);
 				if (hasGivenUp) await discardSaves(error);

@@ -43,6 +43,7 @@ export async function runTrial(
 	const computes = new AbortController();
 	await folder.untilUnused();
 	await folder.remove();
+
 	try {
 		ensureFolder(folder.path);
 		const ending = await runProgram(program, run, {
@@ -70,5 +71,6 @@ export async function findFailingProgram(commands: readonly string[]): Promise<s
 		);
 		if (ending !== undefined) return `${program.path} does not compute; ${ending}`;
 	}
+
 	return undefined;
 }

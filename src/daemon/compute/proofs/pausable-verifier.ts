@@ -19,6 +19,7 @@ export class PausableVerifier {
 			const { signal } = this.#pause;
 			const request = this.#engine.verifyProof(file, { ...options, signal });
 			this.#running.add(request);
+
 			try {
 				return await request;
 			} catch (error) {

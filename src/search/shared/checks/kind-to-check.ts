@@ -23,12 +23,14 @@ export function kindToCheck(evidence: Evidence, exponent: number, reason?: Check
 	const trusted = records.filter(({ key }) => trust.isTrusted(key));
 	const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
 		kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
+
 	// A double check must run the same kind of test as the trusted node did, whatever untrusted nodes have published.
 	const isDoubleCheck = reason === "double-check" || checks.doubleChecks.drawn.has(exponent);
 	const doubleChecked = isDoubleCheck && !evidence.isTestedHere(exponent) ? kindOf(trusted) : undefined;
 	const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));
 	if (urgent !== undefined) return urgent;
 	if (records.filter(({ key, kind }) => key === OWN && kind !== "factor").length > 1) return "LL";
+
 	const checked = reason === "untrusted" ? records.filter(({ key }) => key === checks.rounds.keyUnderCheck) : trusted;
 	return kindOf(checked) ?? kinds[0];
 }

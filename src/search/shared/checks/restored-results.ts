@@ -34,16 +34,19 @@ export class RestoredResults {
 			this.#newlyTrusted.push(...review.addAgreements(key, agrees, exponent));
 			if (!isUnanimous) this.#contested.add(exponent);
 		});
+
 		for (let row = 0; row < rows.length; row += PACKED_NUMBERS) {
 			const key = keyNumbers[rows[row]!]!;
 			const exponent = rows[row + 1]!;
 			const kind = rows[row + 2]!;
 			if (key === NOBODY || kind === FACTOR || trust.isRejected(key)) continue;
+
 			if (key === OWN && this.#evidence.contradictsItself(exponent)) this.ownMistake = exponent;
 			const isClaim = key !== OWN && isPrimeEntry({ kind, high: rows[row + 3]!, low: rows[row + 4]! });
 			if (isClaim && knowledge.needsResidue(exponent)) checks.onPrimeClaimed(key, exponent);
 			review.awaitTrust(now, key, exponent);
 		}
+
 		// Discard the list of changes that these results caused: no test is running yet, so nothing has to react to them.
 		review.takeConsequences();
 	}
@@ -57,16 +60,19 @@ export class RestoredResults {
 		for (const record of unwritten) evidence.addOwnResult(now, record);
 		for (const { exponent } of disputes.all) this.#contested.add(exponent);
 		review.run(now, [...this.#contested], this.#newlyTrusted);
+
 		// Don't report the newly trusted keys: an earlier run has already logged them.
 		review.consequences.trusted.length = 0;
 		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
 		checks.limitRestoredPause(now);
+
 		// Report the primes among the unpublished results. If a prime was found just as a mistake retired the previous key,
 		// it has not been reported yet.
 		for (const { exponent } of unwritten.filter(claimsPrime)) {
 			const claimant = evidence.claimantOf(exponent);
 			review.consequences.primes.push({ exponent, isFound: claimant === undefined, claimant, isRestored: true });
 		}
+
 		return review.takeConsequences();
 	}
 }

@@ -94,7 +94,9 @@ export class Trust {
 	confirmedExponents(key: number): ReadonlySet<number> {
 		const confirmed = new Set<number>();
 		for (const [other, exponents] of this.#agreements.get(key) ?? []) {
-			if (this.isTrusted(other)) for (const exponent of exponents) confirmed.add(exponent);
+			if (this.isTrusted(other)) {
+				for (const exponent of exponents) confirmed.add(exponent);
+			}
 			if (confirmed.size >= CONFIRMATIONS_FOR_TRUST) break;
 		}
 		return confirmed;
@@ -112,6 +114,7 @@ export class Trust {
 	addAgreements(later: number, earlier: readonly number[], exponent: number): number[] {
 		const trusted = earlier.filter((key) => this.isTrusted(key)).slice(0, MAX_PAIRS_PER_RESULT);
 		const untrusted = earlier.filter((key) => this.isUntrusted(key));
+
 		// If `later` is one of the first trusted keys to publish this residue, record its agreement with every untrusted
 		// key. With a limit, keys that copied the residue could crowd out the one that computed it.
 		const confirmsAll = this.isTrusted(later) && trusted.length < MAX_PAIRS_PER_RESULT;
@@ -126,6 +129,7 @@ export class Trust {
 		this.#agreementsOf(later).set(earlier, exponents);
 		this.#agreementsOf(earlier).set(later, exponents);
 		if (later !== OWN || this.#checkedExponents.has(exponent)) return this.#trustConfirmed([later, earlier]);
+
 		this.#checkedExponents.add(exponent);
 		return this.#trustConfirmed([earlier, ...this.#waiting]);
 	}
@@ -149,11 +153,13 @@ export class Trust {
 				this.#waiting.add(key);
 				continue;
 			}
+
 			this.#trusted.add(key);
 			this.isDirty = true;
 			trusted.push(key);
 			for (const other of this.#agreementsOf(key).keys()) queue.push(other);
 		}
+
 		return trusted;
 	}
 
@@ -186,10 +192,12 @@ export class Trust {
 	 */
 	reject(key: number): number[] {
 		if (key === OWN || this.isRejected(key)) return [];
+
 		this.#rejected.add(key);
 		this.#waiting.delete(key);
 		this.isDirty = true;
 		if (!this.#trusted.has(key)) return [];
+
 		const trustedBefore = this.#trusted;
 		this.#roots.delete(key);
 		this.#trusted = new Set(this.#roots);

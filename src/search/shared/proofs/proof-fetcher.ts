@@ -168,12 +168,15 @@ export class ProofFetcher {
 			if (hash !== proof.hash || from.link !== source?.link || at !== download.receivedBytes || at === proof.bytes) {
 				continue;
 			}
+
 			const expectedBytes = Math.min(PROOF_PIECE_BYTES, proof.bytes - at);
 			if (bytes.length !== base64Length(expectedBytes)) return this.#tryNextPartner(now, download);
+
 			this.#dependencies.emit({ type: "store-piece", hash, at, bytes });
 			download.receivedBytes += expectedBytes;
 			download.hasPieces = download.isDelivering = true;
 			if (download.receivedBytes < proof.bytes) return this.#requestPiece(now, download, source);
+
 			return this.#check(now, download);
 		}
 	}
@@ -219,9 +222,11 @@ export class ProofFetcher {
 		for (const [id, { data, to }] of this.#unsent) {
 			if (!this.#isConnected(to) || this.#send(now, to, data)) this.#unsent.delete(id);
 		}
+
 		for (const download of this.#downloads.values()) {
 			const { proof, source, receivedBytes, startedAt, firstByte, requestedAt } = download;
 			if (receivedBytes === proof.bytes) continue;
+
 			const isSlow = now - startedAt > WANT_TIMEOUT_MS + (receivedBytes - firstByte) / MIN_BYTES_PER_MS;
 			const isOverdue = requestedAt !== null && now >= requestedAt + WANT_TIMEOUT_MS;
 			if (source === undefined || !this.#isConnected(source) || isSlow || (isOverdue && !download.isDelivering)) {
@@ -295,6 +300,7 @@ export class ProofFetcher {
 		download.firstByte = download.receivedBytes;
 		download.isDelivering = false;
 		if (download.source !== undefined) return this.#requestPiece(now, download, download.source);
+
 		this.#downloads.delete(exponent);
 		if (download.hasPieces) this.#keep(hash, download.receivedBytes);
 		if (download.receivedBytes === 0) this.discard(hash);
@@ -332,6 +338,7 @@ export class ProofFetcher {
 			this.timerAt = Math.min(this.timerAt, allowedAt);
 			return false;
 		}
+
 		const isShared = now - (this.#askedAt.get(to.link) ?? Number.NEGATIVE_INFINITY) < SHARED_RATE_MS;
 		this.#bucketEmptyAt.set(to.link, emptyAt + REQUEST_RATE.intervalMs * (isShared ? 2 : 1));
 		this.#dependencies.emit({ type: "send", to: [to], payload: { msg_type: "PIECE", data } });

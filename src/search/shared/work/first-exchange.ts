@@ -21,6 +21,7 @@ export class FirstExchange {
 	/** Call this about once a second. */
 	update(now: number): void {
 		if (this.#isOver) return;
+
 		const { journals, options } = this.#dependencies;
 		const { table } = journals;
 		const isReturning = this.#startedAt === undefined && table.all().some((each) => each !== table.own && each.seq > 0);

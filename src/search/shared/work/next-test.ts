@@ -29,6 +29,7 @@ const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 export function nextTest(now: number, search: Search): Test | undefined {
 	const begun = search.scheduler.begun.next(now, search.isSearching);
 	if (begun !== undefined || search.isLeaving) return begun;
+
 	const { doubleChecks } = search.evidence.checks;
 	const isOwnTurn = doubleChecks.inARow >= MAX_DOUBLE_CHECKS_IN_A_ROW;
 	const test =
@@ -51,6 +52,7 @@ function nextCheck(
 	for (const check of evidence.checks.due(now)) {
 		const { exponent, reason } = check;
 		if (tests.has(exponent) || scheduler.begun.isPaused(now, exponent)) continue;
+
 		if (reason === "double-check") {
 			// Defer the double check if the exponent is unresolved again and another node has reserved it. Nothing relies on
 			// the old result in the meantime.
@@ -58,13 +60,16 @@ function nextCheck(
 				!evidence.isResolved(exponent) && scheduler.reservations.rivalsOf(now, exponent).length > 0;
 			if (skipsDoubleChecks || isLeftToOthers) continue;
 		}
+
 		// If the range cannot finish without this double check and its proof file is unavailable, repeat the test instead.
 		// The worker would be idle anyway.
 		const isOverdue = evidence.checks.doubleChecks.final.includes(exponent) && proofs.isMissing(exponent);
 		if (proofs.checkInsteadOfTest(exponent, reason) && !isOverdue) continue;
+
 		evidence.checks.onTestStarted(now, check);
 		return { exponent, reason, kind: kindToCheck(evidence, exponent, reason) };
 	}
+
 	return undefined;
 }
 

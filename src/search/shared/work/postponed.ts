@@ -46,12 +46,15 @@ export class Postponed {
 		if (this.#byExponent.size >= MAX_POSTPONED || count >= MAX_POSTPONED_PER_KEY || this.#byExponent.has(exponent)) {
 			return;
 		}
+
 		this.#countByKey.set(key, count + 1);
 		const seconds = this.#secondsPerTest(exponent);
 		const endsAt = now + POSTPONE_MS + POSTPONE_TESTS * 1_000 * seconds;
 		this.#byExponent.set(exponent, { key, until: this.#restored.get(exponent) ?? this.#unixMs(endsAt), endsAt });
+
 		const isLong = this.#restored.delete(exponent) || isLongTest(exponent, seconds);
 		if (!isLong || exponent < this.#from) return;
+
 		this.#long.add(exponent);
 		if (exponent < (this.#lowestLong?.[MAX_STORED - 1] ?? Infinity)) this.#lowestLong = null;
 	}
@@ -98,7 +101,9 @@ export class Postponed {
 	}
 
 	deleteIf(predicate: (exponent: number) => boolean): void {
-		for (const exponent of this.#byExponent.keys()) if (predicate(exponent)) this.delete(exponent);
+		for (const exponent of this.#byExponent.keys()) {
+			if (predicate(exponent)) this.delete(exponent);
+		}
 	}
 
 	/**

@@ -20,6 +20,7 @@ export async function answering(trial: Trial): Promise<void> {
 	await trial.check("pong-fields", () => {
 		const answer = link.received.find(({ text }) => text.includes("PONG"));
 		if (answer === undefined) throw new NotReached("there is no PONG to check");
+
 		const message = messageOf(answer);
 		assert(message !== null, `it is not a valid PONG: ${explainInvalid(answer)}`, answer);
 		assert(message.msg_forwarder === trial.id, `msg_forwarder is ${message.msg_forwarder}, not ${trial.id}`, answer);
@@ -108,11 +109,14 @@ export async function framing(trial: Trial): Promise<void> {
 		if (trial.process.ending !== null) await trial.start();
 		await trial.check(id, body);
 	};
+
 	await trial.start();
 	const bystander = await trial.connect();
 	bystander.send("PING");
+
 	const firstPong = await trial.poll(() => bystander.messages("PONG")[0], RESPONSE_MS);
 	if (firstPong === undefined) throw new NotReached("the node does not answer PINGs (level 1)");
+
 	for (const [id, pingCount, write] of VALID_PINGS) await check(id, () => assertAnswers(trial, pingCount, write));
 	await check("unknown-type", async () => {
 		for (const type of UNKNOWN_TYPES) await assertAnswers(trial, 1, (link) => writeUnknownTypeThenPing(link, type));

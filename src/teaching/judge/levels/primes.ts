@@ -32,29 +32,36 @@ export async function gossiping(trial: Trial): Promise<void> {
 		await trial.join(),
 		await trial.join(),
 	];
+
 	// "colour" is a field that the protocol does not know.
 	const fields = { msg_originator: originator.id, msg_id: 41, data: 61, ttl: TTL, colour: "blue" };
 	const sent = sender.link.send("PRIME", fields);
 	await trial.check("forwards", async () => {
 		for (const peer of [receiver, secondReceiver]) await waitForCopy(trial, peer, sent);
 	});
+
 	const [copy] = copiesOf(sent, receiver);
 	await trial.check("forward-ttl", () => assertFields(copy, { ttl: TTL - 1 }, sent));
 	await trial.check("forward-forwarder", () => assertFields(copy, { msg_forwarder: trial.id }, sent));
 	await trial.check("forward-id", () => assertFields(copy, { msg_id: fields.msg_id }, sent));
 	await trial.check("forward-originator", () => assertFields(copy, { msg_originator: originator.id }, sent));
 	await trial.check("forward-fields", () => assertFields(copy, { colour: undefined }, sent));
+
 	await trial.sync(sender.link);
 	await trial.check("not-back", () => assertNoCopy(sender, sent, "it is sent back"));
 	await trial.check("not-to-originator", () => assertNoCopy(originator, sent, "it is sent to its originator"));
+
 	const assertDuplicateDropped = async (from: FakePeer): Promise<void> => {
 		const earlierCopies = copiesOf(sent, receiver);
 		if (earlierCopies.length === 0) throw new NotReached("it was not forwarded the first time");
+
 		const duplicate = from.link.send("PRIME", fields);
 		await trial.sync(from.link);
+
 		const newCopy = copiesOf(sent, receiver)[earlierCopies.length];
 		assert(newCopy === undefined, "it is forwarded again", sent, earlierCopies[0], duplicate, newCopy);
 	};
+
 	await trial.check("once", () => assertDuplicateDropped(sender));
 	await trial.check("once-from-others", () => assertDuplicateDropped(secondReceiver));
 	await trial.check("ping-once", async () => {
@@ -64,6 +71,7 @@ export async function gossiping(trial: Trial): Promise<void> {
 		await trial.sync(link);
 		await trial.assertUnanswered(link, "both are answered", ping, link.sendUnanswerable("PING", { msg_id }));
 	});
+
 	// Runs a check that sends a PRIME from the peer `from` and expects it to be forwarded. Callers vary that peer, since
 	// a node may limit the unverified primes that it accepts from each one.
 	const checkForwarded = (id: CheckId, from: FakePeer, prime: Fields, expected: Fields = {}): Promise<void> =>
@@ -71,14 +79,17 @@ export async function gossiping(trial: Trial): Promise<void> {
 			const original = from.link.send("PRIME", { ttl: TTL, ...prime });
 			assertFields(await waitForCopy(trial, receiver, original), expected, original);
 		});
+
 	const checkNotForwarded = (id: CheckId, prime: Fields): Promise<void> =>
 		trial.check(id, async () => {
 			const original = sender.link.send("PRIME", { ttl: TTL, ...prime });
 			await trial.sync(sender.link);
 			assertNoCopy(receiver, original, "it is forwarded");
 		});
+
 	const address = { msg_originator_addr: `127.0.0.1:${trial.newId()}` };
 	const largestId = { msg_id: Number.MAX_SAFE_INTEGER };
+
 	await checkForwarded("same-id", sender, { data: 89, msg_id: fields.msg_id });
 	await checkNotForwarded("own-back", { data: 107, msg_originator: trial.id, msg_id: 999_999_999 });
 	await checkForwarded(
@@ -195,10 +206,12 @@ export async function handingOver(trial: Trial): Promise<void> {
 		);
 		if (received === undefined || primeOf(received)?.data === data) break;
 	}
+
 	const original = JSON.parse(sent.text) as PrimeMessage;
 	await trial.check("hands-over", () =>
 		assert(received !== undefined, "new peers do not receive it", sent, trial.peers.at(-1)),
 	);
+
 	/**
 	 * Returns the PRIME that the node sent to a new peer. Throws NotReached unless it is the prime that the judge
 	 * announced.
@@ -209,6 +222,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 		if (prime.data !== original.data) throw new NotReached("the node found a larger one itself");
 		return prime;
 	};
+
 	await trial.check("hand-over-original", () => {
 		const { ttl, msg_forwarder, msg_originator, msg_id } = requireReceivedPrime();
 		assert(ttl === 0, `ttl is ${ttl}`, sent, received);
@@ -239,6 +253,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 		// forwarding as the cause if it does.
 		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
 		await trial.sync(link);
+
 		const copy = findPrime(peer, ({ data }) => data === original.data);
 		assert(copy === undefined, "the peer receives the prime that it has just sent", ...peer.entries.slice(0, 4));
 	});
@@ -253,6 +268,7 @@ export async function catchingUp(trial: Trial): Promise<void> {
 	const [sender, other] = [await trial.join(), await trial.join()];
 	const [exponent] = LARGEST_PRIME_EXPONENTS;
 	const sent = sender.link.send("PRIME", { data: exponent, ttl: 0 });
+
 	// If the node finds a larger prime itself, it may send that one to either peer.
 	const isResent = (): boolean =>
 		[other, sender].some((peer) => findPrime(peer, ({ data, ttl }) => data >= exponent && ttl === 0));
@@ -276,6 +292,7 @@ export async function finding(trial: Trial): Promise<void> {
 	const searchEveryMs = trial.periods["generate-every"];
 	const findWithinMs = searchEveryMs * PERIOD_FACTOR.max + SEARCH_MS;
 	await trial.start();
+
 	const [peer, other] = [await trial.join(), await trial.join()];
 	// Primes that the node found while the peers were still joining are skipped, because only one peer may have received
 	// them.
@@ -288,13 +305,16 @@ export async function finding(trial: Trial): Promise<void> {
 		// The first exponent seen may be as high as 7, since the node may have found 3 and 5 before the peers joined.
 		assert(exponent <= 7, `the first prime found is 2^${exponent} - 1`, found);
 	});
+
 	const [first] = finds();
 	if (first === undefined) throw new NotReached("it announced no prime");
+
 	const { ttl, msg_forwarder, msg_id, data: firstExponent } = primeOf(first)!;
 	await trial.check("find-fields", () => {
 		assert(ttl === PRIME_TTL, `ttl is ${ttl}`, first);
 		assert(msg_forwarder === trial.id, `msg_forwarder is ${msg_forwarder}`, first);
 	});
+
 	const otherHasIt = (): boolean => findsSentTo(trial, other).some((entry) => primeOf(entry)?.msg_id === msg_id);
 	await trial.checkEventually(
 		"find-to-all",
@@ -303,6 +323,7 @@ export async function finding(trial: Trial): Promise<void> {
 		`peer ${peer.id} received it, and peer ${other.id} did not`,
 		first,
 	);
+
 	await trial.check("finds-next", async () => {
 		const second = await trial.eventually(
 			() => finds()[1],
@@ -313,6 +334,7 @@ export async function finding(trial: Trial): Promise<void> {
 		const expected = MERSENNE_EXPONENTS.find((exponent) => exponent > firstExponent);
 		const actual = primeOf(second)!.data;
 		assert(actual === expected, `after ${firstExponent} comes ${expected}, not ${actual}`, first, second);
+
 		const gapMs = second.at - first.at;
 		assert(
 			gapMs > searchEveryMs * PERIOD_FACTOR.min - SLACK_MS,
@@ -375,6 +397,7 @@ export async function verifying(trial: Trial): Promise<void> {
 			assert(copy === undefined, "it is forwarded", claim, copy);
 		}
 	});
+
 	const largeClaim = liar.link.send("PRIME", { data: LARGE_FALSE_EXPONENT, ttl: 3, msg_originator: trial.newId() });
 	await trial.check("unmoved", async () => {
 		const earlierFinds = findsSentTo(trial, witness).length;
@@ -387,11 +410,13 @@ export async function verifying(trial: Trial): Promise<void> {
 		);
 		assert(primeOf(find)!.data < LARGE_FALSE_EXPONENT, "the search continued above it", largeClaim, find);
 	});
+
 	const trueClaim = liar.link.send("PRIME", { data: TRUE_EXPONENT, ttl: 0 });
 	await trial.check("true-claim", async () => {
 		const received = await waitForNewPeerToReceive(trial, ({ data }) => data >= TRUE_EXPONENT, TEST_MS);
 		assert(received !== undefined, "new peers do not receive it", trueClaim);
 	});
+
 	const smallClaim = liar.link.send("PRIME", { data: SMALL_FALSE_EXPONENT, ttl: 0, msg_originator: trial.newId() });
 	await trial.check("false-claim", async () => {
 		const isFalse = ({ data }: PrimeMessage): boolean => data === SMALL_FALSE_EXPONENT || data === LARGE_FALSE_EXPONENT;
@@ -403,6 +428,7 @@ export async function verifying(trial: Trial): Promise<void> {
 			const [lowId, highId] = [trial.newId(), trial.newId()];
 			const finders = isLowerFirst ? [lowId, highId] : [highId, lowId];
 			const claims = finders.map((msg_originator) => witness.link.send("PRIME", { data, ttl: 0, msg_originator }));
+
 			// Wait until the node credits the lower id. Also stop if it announces a larger prime, because new peers then no
 			// longer see who is credited for the contested one.
 			const received = await waitForNewPeerToReceive(
@@ -413,6 +439,7 @@ export async function verifying(trial: Trial): Promise<void> {
 			const wrongCredit = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
 			assert(received !== undefined, "the higher id is credited", ...claims, wrongCredit);
 			if (primeOf(received)!.data <= data || wrongCredit === undefined) continue;
+
 			// The node credited the wrong finder, and then moved on to a larger prime. Tolerate that only if it moved on too
 			// soon to correct the credit.
 			assert(received.at - wrongCredit.at <= RESPONSE_MS, "the higher id is credited", ...claims, wrongCredit);

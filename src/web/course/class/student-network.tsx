@@ -21,7 +21,9 @@ function useClassNetwork(): ClassNetwork | null {
 			setNetwork((await response.json()) as ClassNetwork);
 		};
 		// Ignore failures here: the student's status line already reports a class that cannot be reached.
-		const refresh = (): void => void (document.hidden || load().catch(() => {}));
+		const refresh = (): void => {
+			if (!document.hidden) load().catch(() => {});
+		};
 		refresh();
 		const timer = setInterval(refresh, REFRESH_INTERVAL_MS);
 		return () => clearInterval(timer);
@@ -33,6 +35,7 @@ function useClassNetwork(): ClassNetwork | null {
 export function StudentNetwork({ id }: { readonly id: number | null }) {
 	const network = useClassNetwork();
 	if (network === null) return <p class="soft">Waiting for the class ...</p>;
+
 	const { nodes, links, record } = network;
 	const isOwn = (link: readonly number[]): boolean => id !== null && link.includes(id);
 	const linkedIds = new Set(links.filter(isOwn).flat());
@@ -45,11 +48,13 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 		x: radius * Math.sin(angles.get(node)!),
 		y: -radius * Math.cos(angles.get(node)!),
 	});
+
 	const pathOf = (shown: ClassNetwork["links"]): string =>
 		shown
 			.filter((link) => link.every((end) => angles.has(end)))
 			.map(([a, b]) => `M${pointOf(a).x} ${pointOf(a).y}L${pointOf(b).x} ${pointOf(b).y}`)
 			.join("");
+
 	const hasNames = nodes.length <= MAX_NODES_WITH_NAMES;
 	const nodeRadius = Math.min(9, (2.4 * RADIUS) / nodes.length);
 	const drawNode = (node: ClassNetwork["nodes"][number]) => {
@@ -69,6 +74,7 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 			</g>
 		);
 	};
+
 	return (
 		<figure class={classes("class-network", !hasNames && "large")}>
 			<svg

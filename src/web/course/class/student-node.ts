@@ -84,8 +84,10 @@ export class StudentNode {
 	#connect(): void {
 		const socket = new WebSocket(new URL("class", location.href.replace(/^http/, "ws")));
 		this.#socket = socket;
+
 		const listening = new AbortController();
 		const { signal } = listening;
+
 		// Drops this connection and schedules a new one. It also runs after a silence, because a browser may take minutes
 		// to notice a dead connection after a change of network.
 		const giveUp = (): void => {
@@ -97,6 +99,7 @@ export class StudentNode {
 			this.onChange();
 			if (!this.#isRefused) setTimeout(() => this.#connect(), RECONNECT_DELAY_MS);
 		};
+
 		const silence = new SilenceTimer(TEACHER_SILENCE_MS, giveUp);
 		const onOpen = (): void => {
 			const joins = {
@@ -108,10 +111,12 @@ export class StudentNode {
 			} as const;
 			this.#sendToClass(this.id === null ? joins : { ...joins, id: this.id });
 		};
+
 		const onMessage = ({ data }: MessageEvent): void => {
 			silence.restart();
 			this.#handleMessage(JSON.parse(String(data)) as TeacherMessage);
 		};
+
 		socket.addEventListener("open", onOpen, { signal });
 		socket.addEventListener("message", onMessage, { signal });
 		socket.addEventListener("close", giveUp, { signal });
@@ -152,8 +157,10 @@ export class StudentNode {
 			if (this.#failureReason !== "") this.#sendToClass({ type: "ends", words: this.#failureReason });
 			return;
 		}
+
 		this.#stopWorker();
 		const { id, caller, peers } = this.#welcome;
+
 		this.error = "";
 		this.#worker = new Worker(new URL("./student-worker.ts", import.meta.url), { type: "module" });
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<FromStudentNode>) => {
@@ -176,6 +183,7 @@ export class StudentNode {
 			this.#onCrash(message || "its script could not be loaded");
 		});
 		this.#engine = new EngineWorker((reason) => this.#onCrash(reason));
+
 		const enginePort = this.#engine.port;
 		this.#sendToNode({ type: "function", ...this.#function });
 		this.#sendToNode({ type: "start", id, caller, kernel: this.#kernel, enginePort }, [enginePort]);

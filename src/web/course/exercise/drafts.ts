@@ -85,15 +85,18 @@ export class Drafts {
 	 */
 	edit(task: Task, code: string): void {
 		if (code === this.code(task)) return;
+
 		const slot = this.#slot(task);
 		const before = this.#draft(task);
 		this.sync();
+
 		const isStale = this.#draft(task) !== before;
 		if ((isStale || this.hidesOwnCode(task)) && code !== this.#draft(task)) {
 			const { earlier = [] } = this.#stored;
 			const draft = { slot, code: this.#draft(task), at: Date.now() };
 			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
 		}
+
 		this.#examples.delete(slot);
 		this.#save({ [slot]: code });
 	}

@@ -66,6 +66,7 @@ export function difference(before: string, after: string): Edit {
 	const shorter = Math.min(before.length, after.length);
 	let from = 0;
 	while (from < shorter && before[from] === after[from]) from++;
+
 	// Extend the edit to whole lines, so that it cannot split a surrogate pair.
 	from = lineStart(before, from);
 	let tail = 0;

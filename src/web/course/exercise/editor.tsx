@@ -37,24 +37,29 @@ interface EditorProps {
 export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: EditorProps) {
 	const area = useRef<HTMLTextAreaElement>(null);
 	const highlighted = useRef<HTMLPreElement>(null);
+
 	/** Whether the previous key was Escape. Tab then leaves the editor, so that keyboard users are not trapped in it. */
 	const isAfterEscape = useRef(false);
 	const isSettingCode = useRef(false);
 	const firstGoTo = useRef(goTo);
 	const syncScroll = (): void => highlighted.current!.scrollTo(area.current!.scrollLeft, area.current!.scrollTop);
+
 	const scrollToLine = (line: number): void => {
 		const element = highlighted.current!.querySelector<HTMLElement>(`[data-line="${line}"]`);
 		const blank = element?.querySelector<HTMLElement>(".blank");
 		const left = blank == null ? 0 : blank.offsetLeft + 2 * blank.offsetWidth - area.current!.clientWidth;
 		area.current!.scrollTo(left, (element?.offsetTop ?? 0) - area.current!.clientHeight / 3);
 	};
+
 	// When the `code` prop changes, apply the difference to the textarea as if it were typed. This must be a layout
 	// effect: a normal effect may run after the next keystroke, and overwrite it.
 	useLayoutEffect(() => {
 		const textarea = area.current!;
 		if (textarea.value === code) return;
+
 		const focused = document.activeElement;
 		const edit = difference(textarea.value, code);
+
 		textarea.focus({ preventScroll: true });
 		isSettingCode.current = true;
 		applyEdit(textarea, edit);
@@ -66,6 +71,7 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 	useLayoutEffect(() => {
 		// Ignore a `goTo` request that predates this editor. It was meant for the editor of the previous language.
 		if (goTo === null || goTo === firstGoTo.current) return;
+
 		const lines = code.split("\n").slice(0, goTo.line);
 		const caret = lines.join("\n").length - lines.at(-1)!.trimStart().length;
 		const blank = openBlanks({ code, language }).find((index) => lineAt(code, index) === goTo.line);
@@ -74,24 +80,30 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		area.current!.focus();
 		scrollToLine(goTo.line);
 	}, [goTo]);
+
 	// Scroll to the line that the feedback is about, for a student who only uses the panel's buttons.
 	useEffect(() => {
 		if (hintLines[0] !== undefined && document.activeElement !== area.current) scrollToLine(hintLines[0]);
 	}, [hintLines[0]]);
 	useEffect(syncScroll);
+
 	const onKeyDown = (event: KeyboardEvent): void => {
 		const { value: text, selectionStart: from, selectionEnd: to } = area.current!;
 		const leaves = isAfterEscape.current && event.key === "Tab";
 		if (event.key !== "Shift") isAfterEscape.current = event.key === "Escape";
+
 		const edit = leaves || event.isComposing ? null : editForKey(event, { text, from, to }, language);
 		if (edit === null) return;
+
 		event.preventDefault();
 		applyEdit(area.current!, edit);
 	};
+
 	const reportInput = (): void => {
 		// For an insertion of several lines, Chromium fires an event for each line, all with the same final text.
 		if (!isSettingCode.current && area.current!.value !== code) onInput(area.current!.value);
 	};
+
 	const classOfLine = (line: number) => (line === errorLine ? "error" : hintLines.includes(line) ? "hint" : undefined);
 	return (
 		<div class={`editor ${language}`}>
@@ -136,8 +148,10 @@ function editForKey(
 /** Changes the text as if the user had typed. */
 function applyEdit(area: HTMLTextAreaElement, { from, to, insert, select }: Edit): void {
 	if (area.value.slice(from, to) === insert && select !== undefined) return;
+
 	const expected = area.value.slice(0, from) + insert + area.value.slice(to);
 	area.setSelectionRange(from, to);
+
 	// execCommand is deprecated, but still the only way to preserve the undo history.
 	document.execCommand(insert === "" ? "delete" : "insertText", false, insert);
 	if (area.value !== expected) {

@@ -60,7 +60,9 @@ export function Exercise(props: ExerciseProps) {
 		intro = <Navigation task={task} />,
 		nextStep = DEFAULT_NEXT_STEP,
 		isClass = false,
-		onChallenge = () => void (location.hash = "challenge"),
+		onChallenge = () => {
+			location.hash = "challenge";
+		},
 	} = props;
 	const redraw = useRedraw();
 	const [goTo, setGoTo] = useState<{ readonly line: number } | null>(null);
@@ -80,14 +82,19 @@ export function Exercise(props: ExerciseProps) {
 	};
 	const startHardMode = (): void => edit(withRoutines(code, language));
 	const takeOffer = (offer: Offer): void => {
-		if (offer.type === "step") edit(offer.code);
-		else if (offer.type === "hard mode") startHardMode();
-		else if (offer.type === "challenge") onChallenge();
-		else if (offer.type === "move") {
+		if (offer.type === "step") {
+			edit(offer.code);
+		} else if (offer.type === "hard mode") {
+			startHardMode();
+		} else if (offer.type === "challenge") {
+			onChallenge();
+		} else if (offer.type === "move") {
 			drafts.language = offer.language;
 			drafts.replace(task, code);
 			redraw();
-		} else retry();
+		} else {
+			retry();
+		}
 	};
 
 	const outcome = shown?.attempt.language === language ? shown.outcome : null;
@@ -183,9 +190,11 @@ function forClass(feedback: Feedback): Feedback {
 }
 
 function report(outcome: Outcome, attempt: Attempt, { onResult, onFailure, onScore }: ExerciseProps): void {
-	if (outcome.type === "result") onResult?.(outcome, attempt);
-	else if (outcome.type !== "score") onFailure?.(describeFailure(outcome));
-	else if (outcome.failed === null && reachesAll(outcome.score)) {
+	if (outcome.type === "result") {
+		onResult?.(outcome, attempt);
+	} else if (outcome.type !== "score") {
+		onFailure?.(describeFailure(outcome));
+	} else if (outcome.failed === null && reachesAll(outcome.score)) {
 		drafts.noteScore(outcome.score.messagesPerPrime);
 		onScore?.(outcome.score.messagesPerPrime);
 	}
@@ -271,7 +280,9 @@ function Networks({
 	const [showsClass, setShowsClass] = useState(false);
 	// Following a link to #class scrolls to this section and switches it to the class's real network.
 	useEffect(() => {
-		const follow = (): void => void (location.hash === "#class" && setShowsClass(true));
+		const follow = (): void => {
+			if (location.hash === "#class") setShowsClass(true);
+		};
 		addEventListener("hashchange", follow);
 		return () => removeEventListener("hashchange", follow);
 	}, []);

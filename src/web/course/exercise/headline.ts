@@ -89,8 +89,10 @@ function describeHarm(trace: Trace): Headline | null {
 			`${DEAD} died, but are still on ${plural(outdated, "peer list")}: ${plural(lost, "message")} went nowhere.`,
 		);
 	}
+
 	if (!peerLists.flat().includes(CHURN.newcomer)) harms.push(`${NEWCOMER} joined, but no node added it as a peer.`);
 	if (harms.length === 0) return null;
+
 	return [outdated > 0 ? "Nodes keep sending to dead peers." : "A new node is left out.", harms.join(" ")];
 }
 

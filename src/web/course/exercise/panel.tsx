@@ -57,17 +57,22 @@ export function Panel({ finish, ...props }: PanelProps) {
 
 function Details({ feedback, isOutdated, onOffer, onEdit, onGoTo }: Omit<PanelProps, "finish">) {
 	const { title, rows = [], printed = [], advice = "", hints = [], answers = [], shortcut, offer } = feedback;
+
 	// A key for the current problem. Revealed hints and the reply to a wrong answer stay visible until it changes.
 	const problem = `${title} ${advice} ${hints[0]}`;
 	const [asked, setAsked] = useState({ problem, hintCount: 0, reply: "" });
 	const { hintCount, reply } = asked.problem === problem ? asked : { hintCount: 0, reply: "" };
 	const hintRows = hints.slice(0, hintCount).map((text, index): Row => ({ label: `Hint ${index + 1}`, text }));
 	const list = useRef<HTMLDListElement>(null);
-	useLayoutEffect(() => void list.current!.scrollTo(0, hintCount === 0 ? 0 : list.current!.scrollHeight), [hintCount]);
+	useLayoutEffect(() => {
+		list.current!.scrollTo(0, hintCount === 0 ? 0 : list.current!.scrollHeight);
+	}, [hintCount]);
+
 	const answer = ({ text, code, meaning }: Answer): void => {
 		if (code === null) setAsked({ problem, hintCount, reply: `No: ${text} ${meaning}.` });
 		else if (!isOutdated) onEdit(code);
 	};
+
 	const line = feedback.line ?? feedback.hintLines?.[0];
 	return (
 		<>

@@ -30,6 +30,7 @@ export function layoutOf(nodeCount: number, width: number, height: number): Layo
 		}));
 		return { points, radius: (0.42 * Math.min(width, height)) / side };
 	}
+
 	const ring = Math.max(0, Math.min(width / 2 - MARGIN.x, height / 2 - MARGIN.y));
 	const points = nodes.map((node) => ({
 		x: width / 2 + ring * Math.cos(angleOf(node)),
@@ -46,6 +47,7 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
 	drawMessages(canvas, trace, time, layout);
 	drawNodes(canvas, trace, time, layout);
 	if (isRing) drawNames(canvas, layout);
+
 	if (trace.floodedAt !== null && time >= trace.floodedAt) {
 		canvas.text("flooded", { x: canvas.width / 2, y: canvas.height / 2 }, "bad", "700 22px");
 	}
@@ -76,10 +78,13 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { point
 		const progress = (time - sentAt) / (arrivesAt - sentAt);
 		if (progress < 0 || progress > (isLost ? 0.5 : 1)) continue;
 		const point = interpolate(points[from]!, points[to]!, progress);
-		if (isLost) canvas.disc(point, 2.2, "bad");
-		else if (message.msg_type === "PRIME") {
+		if (isLost) {
+			canvas.disc(point, 2.2, "bad");
+		} else if (message.msg_type === "PRIME") {
 			canvas.disc(point, radius / 3.3, colourOf(message.msg_originator - FIRST_ID), "ground", 1);
-		} else canvas.disc(point, 2.2, "muted");
+		} else {
+			canvas.disc(point, 2.2, "muted");
+		}
 	}
 }
 
@@ -92,10 +97,12 @@ function drawNodes(canvas: Canvas, trace: Trace, time: number, { points, radius 
 		const colour = largest === undefined ? ownColour : colourOf(largest.finder);
 		const exponent = largest?.exponent ?? 2;
 		const font = `600 ${radius * (exponent > 999 ? 0.72 : 0.92)}px`;
+
 		canvas.context.globalAlpha = isOffline(trace, node, time) ? 0.2 : 1;
 		canvas.disc(point, radius, largest === undefined ? "surface" : colour, colour, radius / 6);
 		canvas.text(String(exponent), { ...point, y: point.y + 1 }, largest === undefined ? colour : "ground", font);
 	}
+
 	canvas.context.globalAlpha = 1;
 }
 
@@ -123,6 +130,7 @@ class Canvas {
 	constructor(element: HTMLCanvasElement) {
 		this.width = element.clientWidth;
 		this.height = element.clientHeight;
+
 		const scale = Math.min(devicePixelRatio, 2);
 		const size = { width: Math.round(this.width * scale), height: Math.round(this.height * scale) };
 		if (element.width !== size.width || element.height !== size.height) Object.assign(element, size);

@@ -23,6 +23,7 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 	const [isPlaying, setPlaying] = useState(() => !prefersReducedMotion());
 	const [elapsed, setElapsed] = useState(isPlaying ? 0 : STILL_TIME_MS);
 	const [selected, setSelected] = useState<number | null>(null);
+
 	// Makes the component render again when its size changes.
 	const { box } = useDrawingSize();
 	const durationMs = trace?.durationMs ?? 1;
@@ -31,15 +32,18 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 	useLayoutEffect(() => {
 		if (trace !== null) drawNetwork(canvas.current!, trace, time);
 	});
+
 	const seek = (event: { currentTarget: HTMLInputElement }): void => {
 		setPlaying(false);
 		setElapsed(event.currentTarget.valueAsNumber);
 	};
+
 	// Selecting a node pauses playback, because its log would otherwise scroll too fast to read.
 	const select = (node: number): void => {
 		setPlaying(false);
 		setSelected(node === selected ? null : node);
 	};
+
 	// All nodes together are a single Tab stop, and the arrow keys move between them.
 	const onArrowKey = ({ key }: KeyboardEvent): void => {
 		const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
@@ -48,6 +52,7 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 		select(next);
 		box.current!.querySelectorAll("button")[next]!.focus();
 	};
+
 	const { points, radius } = layoutOf(
 		trace?.nodeCount ?? 0,
 		box.current?.clientWidth ?? 0,
@@ -100,7 +105,10 @@ function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 	const evicts = trace.nodeCount === NODE_COUNT;
 	const peerTexts = peers.map(({ peer, silentMs }) => nameOfNode(peer) + (evicts ? ` ${seconds(silentMs)}` : ""));
 	const element = useRef<HTMLElement>(null);
-	useLayoutEffect(() => void element.current!.scrollIntoView({ block: "nearest" }), [node]);
+	useLayoutEffect(() => {
+		element.current!.scrollIntoView({ block: "nearest" });
+	}, [node]);
+
 	return (
 		<section ref={element} class="inside" aria-label={`Inside ${nameOfNode(node)}`}>
 			<button onClick={onClose}>Close</button>
@@ -126,6 +134,7 @@ function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 
 function describeEntry(entry: LogEntry): string {
 	if (entry.kind === "printed") return `printed: ${entry.text}`;
+
 	const { kind, peer, message } = entry;
 	const { msg_type, msg_id, msg_originator, ttl, data } = message;
 	const what = msg_type === "PRIME" ? `PRIME ${data} found by ${nameOf(msg_originator)}` : msg_type;

@@ -28,7 +28,9 @@ export async function loadInterpreter(language: Language): Promise<PythonFiles |
 	if (language !== "py") return null;
 	files ??= loadFiles();
 	// Don't cache a failure, so that the next call tries to load the files again.
-	files.catch(() => void (files = undefined));
+	files.catch(() => {
+		files = undefined;
+	});
 	return files;
 }
 
@@ -40,9 +42,11 @@ async function loadFiles(): Promise<PythonFiles> {
 		element.addEventListener("error", resolve);
 		document.head.append(element);
 	});
+
 	// The global is missing if loading failed, or if pyodide.js is truncated or not our build.
 	const { GIMPS_NODE_PYTHON: loaded } = globalThis as { readonly GIMPS_NODE_PYTHON?: PythonFiles };
 	if (loaded !== undefined) return loaded;
+
 	const remedy =
 		location.protocol === "file:"
 			? "`gimps-node page` writes it next to this HTML file"

@@ -71,6 +71,7 @@ export class Runner {
 		const run: Run = { attempt, traceFrom, startedAt: null, calls: 0, openCall: null };
 		this.#current = run;
 		this.#waiting = null;
+
 		try {
 			const python = await loadInterpreter(attempt.language);
 			if (this.#current === run) {
@@ -84,9 +85,14 @@ export class Runner {
 	async #handleReport(report: Report): Promise<void> {
 		const run = this.#current;
 		if (run === null || report.type === "events") return;
-		if (report.type === "heartbeat") this.#handleHeartbeat(run, report.calls);
-		else if (report.type === "calling") run.openCall = report;
-		else if (report.type === "returned") run.openCall = null;
+
+		if (report.type === "heartbeat") {
+			this.#handleHeartbeat(run, report.calls);
+		} else if (report.type === "calling") {
+			run.openCall = report;
+		} else if (report.type === "returned") {
+			run.openCall = null;
+		}
 		// Python has timed out a long call. A busy device can cause that too, so run the code again before reporting a
 		// hang.
 		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
@@ -140,6 +146,7 @@ async function findSyntaxErrorLine(code: string): Promise<number | null> {
 			resolve(/SyntaxError/.test(event.message) ? event.lineno || null : null);
 		});
 	});
+
 	worker.terminate();
 	URL.revokeObjectURL(url);
 	return line;

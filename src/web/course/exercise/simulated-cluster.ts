@@ -64,6 +64,7 @@ export class SimulatedCluster {
 			return Response.json({});
 		}
 		if (this.#phase !== "running") return Response.json({ error: "the nodes are not running" }, { status: 503 });
+
 		this.#worker.send({ type: "rumour", node: Number(target) });
 		return new Promise((resolve) => this.#pendingRumours.push(resolve));
 	}
@@ -88,10 +89,13 @@ export class SimulatedCluster {
 		if (report.type === "load-error" || report.type === "hang" || report.type === "page-error") {
 			this.#fail(describeFailure(report));
 		}
+
 		if (report.type !== "events") return;
 		clearTimeout(this.#clearViewTimer);
+
 		const { failed } = report;
 		this.error = failed === null ? "" : `Your function fails when ${describeInput(failed)}: ${failed.error!.reason}`;
+
 		for (const [event, data] of report.events) {
 			network.apply(event, data);
 			if (event !== "rumour") continue;

@@ -18,6 +18,7 @@ export async function withSnapshot({ files: packed, lock }: PythonFiles): Promis
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
 	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
 	const { fetch } = globalThis;
+
 	// Pyodide refuses to run in a classic worker, so hide importScripts, which is how it detects one. A module worker is
 	// not an option: Chromium cannot load one from a blob on a page opened from disk.
 	Object.assign(globalThis, { importScripts: undefined });
@@ -42,9 +43,11 @@ async function start({ files, lock }: PythonFiles, options: object): Promise<Pyo
 function unpack(file: string | ArrayBuffer): Response {
 	const headers = { "content-type": "application/wasm" };
 	if (typeof file !== "string") return new Response(file, { headers });
+
 	const text = atob(file);
 	const bytes = new Uint8Array(text.length);
 	for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+
 	const stream = new Response(bytes).body!.pipeThrough(new DecompressionStream("gzip"));
 	return new Response(stream, { headers });
 }

@@ -26,6 +26,7 @@ export function useRun(attempt: Attempt, onOutcome: (outcome: Outcome, attempt: 
 	const [shown, setShown] = useState<Shown | null>(null);
 	const latest = useRef({ attempt, onOutcome });
 	latest.current = { attempt, onOutcome };
+
 	const runner = useMemo(() => {
 		const show = (outcome: Outcome, tried: Attempt): void => {
 			if (!isSame(tried, latest.current.attempt)) return;
@@ -45,10 +46,12 @@ export function useRun(attempt: Attempt, onOutcome: (outcome: Outcome, attempt: 
 		const debounceTimer = setTimeout(() => runner.run(attempt), DEBOUNCE_MS);
 		return () => clearTimeout(debounceTimer);
 	}, [attempt.code, attempt.language, attempt.task]);
+
 	const retry = (): void => {
 		setShown(null);
 		runner.run(attempt);
 	};
+
 	return {
 		shown: shown?.attempt.task === attempt.task ? shown : null,
 		isBusy: shown === null || !isSame(shown.attempt, attempt),

@@ -64,11 +64,13 @@ addEventListener("message", ({ data }: MessageEvent<Command>) => {
 
 async function execute(command: Command): Promise<void> {
 	if (command.type === "grade" || command.type === "snapshot") return executeInSandbox(command);
+
 	calls = 0;
 	lastHeartbeatAt = -Infinity;
 	if (command.type === "cut" || command.type === "rumour") sendHeartbeatIfDue();
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
+
 	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
 	// Send the first heartbeat only after Python has started or JavaScript is compiled. Either can take seconds, and the
 	// first heartbeat starts the page's short timeout.
@@ -86,6 +88,7 @@ async function execute(command: Command): Promise<void> {
 			}),
 		);
 	}
+
 	let loaded: LoadedFunction | null;
 	try {
 		loaded = command.source && (await load(command.source));

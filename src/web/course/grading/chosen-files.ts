@@ -33,6 +33,7 @@ function openChosen(files: readonly ChosenFile[]): Promise<Download> {
 	const [first = "", ...others] = folders.get("") ?? [];
 	const isChosenAlone = others.length === 0;
 	if (isChosenAlone) refuseUnknownFile(first);
+
 	const isDownload = isChosenAlone && (first.endsWith("/") || isZip(first));
 	const source: FileSource = {
 		list: (folder) => [...(folders.get(folder) ?? [])],

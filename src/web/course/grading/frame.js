@@ -3,9 +3,11 @@
 let worker;
 addEventListener("message", ({ source: sender, data: { source, command }, ports: [reply, ...ports] }) => {
 	if (sender !== parent) return;
+
 	worker?.terminate();
 	reply.postMessage(null, []);
 	if (command === undefined) return;
+
 	// The worker's script revokes this URL itself.
 	const script = new Blob(["URL.revokeObjectURL(location.href);", source], { type: "text/javascript" });
 	worker = new Worker(URL.createObjectURL(script));

@@ -25,9 +25,11 @@ const MAX_GRADERS = 4;
 export function Grading() {
 	const [choice, setChoice] = useState<Choice>({ files: [], template: [], layout: "auto" });
 	const [progress, setProgress] = useState<Progress | null>(null);
+
 	/** Aborts the latest grading run when the user chooses other files or leaves the page. */
 	const latestRun = useRef(new AbortController());
 	useEffect(() => () => latestRun.current.abort(), []);
+
 	const choose = (next: Choice): void => {
 		setChoice(next);
 		if (next.files.length === 0) return;
@@ -35,6 +37,7 @@ export function Grading() {
 		const run = (latestRun.current = new AbortController());
 		void grade(next, run.signal, (shown) => run === latestRun.current && setProgress(shown));
 	};
+
 	const onChosen =
 		(field: "files" | "template") =>
 		({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
@@ -42,6 +45,7 @@ export function Grading() {
 			// Clear the input, so that the same folder can be chosen again.
 			input.value = "";
 		};
+
 	return (
 		<main class="grading" aria-busy={progress?.stage === "reading" || progress?.stage === "grading"}>
 			<a href="#exercise">Exercise</a>
@@ -112,9 +116,11 @@ async function grade(
 	let progress: Progress = { stage: "reading", rows: [], total: 0, notes: [], error: "" };
 	const update = (changes: Partial<Progress>): void => show((progress = { ...progress, ...changes }));
 	update({});
+
 	try {
 		const found = await readChosenFiles(files, layout, template);
 		if (found.works.length === 0) return update({ stage: "failed", error: "There are no files in this folder" });
+
 		update({ stage: "grading", total: found.works.length, notes: describeClass(found) });
 		const count = Math.min(MAX_GRADERS, navigator.hardwareConcurrency || 1);
 		const graders = Array.from({ length: count }, () => gradeInSandbox);

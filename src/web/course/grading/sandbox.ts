@@ -71,6 +71,7 @@ function runJavaScript(job: Job): Promise<Run> {
 async function runInFrame(job: Job): Promise<Run> {
 	const frame = idleFrame ?? new WorkerFrame();
 	idleFrame = undefined;
+
 	try {
 		const run = await runInWorker(job, null, frame.startWorker.bind(frame));
 		const isAlive = await frame.endWorker();

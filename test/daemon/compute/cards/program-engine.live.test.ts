@@ -35,9 +35,17 @@ async function start(
 	const events: string[] = [];
 	const engine = await createProgramEngine(
 		{ dataDir, workers, threads: 1, nice: 0, throttle: 100 },
-		{ programs, timeoutMs, signal, emit: (name) => void events.push(name) },
+		{
+			programs,
+			timeoutMs,
+			signal,
+			emit: (name) => {
+				events.push(name);
+			},
+		},
 	);
 	engines.push(engine);
+
 	const test = (exponent: number, options: SearchOptions = {}, power = 5) => {
 		const planProof = async () => ({ power, file: join(dataDir, `${exponent}.new`) });
 		return engine.test(exponent, { kind: "PRP", confirm: false, planProof, ...options });
@@ -78,8 +86,10 @@ it("believes only proofs, and pauses a program after three failures in a row", a
 	const { engine, events, test } = await start([standIn], { workers: 1 });
 	standIn.setFault("garbage");
 	await expect(test(PRIME)).rejects.toThrow("PrMers left a wrong proof");
+
 	standIn.setFault("false line");
 	expect(await test(COMPOSITE)).toMatchObject({ prime: false, programLine: "" });
+
 	for (const [exponent, fault, message] of [
 		[2_203, "wrong proof", "left a wrong proof"],
 		[2_281, "half a proof", "left an incomplete"],
@@ -90,6 +100,7 @@ it("believes only proofs, and pauses a program after three failures in a row", a
 		await expect(test(exponent)).rejects.toThrow(message);
 	}
 	expect(engine.programs!.warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*no proof/)]);
+
 	const byOwnWorker = await test(PRIME);
 	expect(byOwnWorker).toMatchObject({ prime: true, proof: { power: 5 } });
 	expect(byOwnWorker).not.toHaveProperty("programLine");
@@ -99,8 +110,11 @@ it("believes only proofs, and pauses a program after three failures in a row", a
 async function begin(standIn: StandIn, { dataDir, test }: Awaited<ReturnType<typeof start>>): Promise<string> {
 	standIn.setFault("slow");
 	const stop = new AbortController();
-	const onOverall = ({ done }: OverallProgress): void => void (done > 0.49 && stop.abort());
+	const onOverall = ({ done }: OverallProgress): void => {
+		if (done > 0.49) stop.abort();
+	};
 	await expect(test(PRIME, { signal: stop.signal, onOverall })).rejects.toThrow("abort");
+
 	standIn.setFault("");
 	return join(programFolder(dataDir, PRIME), `m_${PRIME}.ckpt`);
 }
@@ -111,9 +125,11 @@ it("keeps a test and its save while the card has no driver, and continues it on 
 	const { warnings, resume } = started.engine.programs!;
 	await begin(standIn, started);
 	standIn.setFault("no device");
+
 	const result = started.test(PRIME);
 	await until("the card is paused", () => warnings().length > 0);
 	expect(warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*No device found/)]);
+
 	standIn.setFault("");
 	expect(resume()).toEqual(["PrMers"]);
 	expect(await result).toMatchObject({ prime: true });
@@ -135,6 +151,7 @@ it.each(["crash", "failing checks"] as const)("fails a test that never gets furt
 	const { events, test } = await start([standIn]);
 	standIn.setFault(fault);
 	await expect(test(PRIME)).rejects.toThrow("left no proof");
+
 	standIn.setFault("");
 	expect(await test(COMPOSITE)).toMatchObject({ prime: false });
 	expect(await test(PRIME)).toMatchObject({ prime: true });
@@ -146,8 +163,10 @@ it("takes the iterations that are repeated after a failed check for progress", a
 	const standIn = install("PRPLL");
 	const { dataDir, engine } = await start([standIn]);
 	await engine.close();
+
 	const again = await start([standIn], { dataDir, timeoutMs: 4_000 });
 	standIn.setFault("failed check");
+
 	// These take longer than the timeout.
 	const onProgress: SearchOptions["onProgress"] = ({ iteration }) => {
 		if (iteration > 110 && iteration < PRIME / 4) void again.engine.close();
@@ -170,6 +189,7 @@ it("keeps a proof that our own engine could not read, and checks it again", asyn
 		if (step === "proof") renameSync(proof, `${proof}.away`);
 	};
 	await expect(test(PRIME, { onOverall })).rejects.toThrow(/^(?!.*wrong proof)/);
+
 	renameSync(`${proof}.away`, proof);
 	expect(await test(PRIME)).toMatchObject({ prime: true });
 	expect(standIn.events).toEqual(["began 4253", `began ${PRIME}`]);
@@ -192,14 +212,17 @@ it("gives each of several programs one test at a time, beside the second run of 
 	const standIns = [install("PRPLL"), install("PRPLL")];
 	const { engine, test } = await start(standIns);
 	for (const standIn of standIns) standIn.setFault("slow");
+
 	const places = new Map<number, string | undefined>();
 	const onOverall = ({ exponent, program, step }: OverallProgress) => places.set(exponent, program ?? step);
 	const results = Promise.all([2_203, 2_281, 3_217].map((exponent) => test(exponent, { onOverall })));
+
 	await until("both work", () => standIns.every(({ events }) => events.length === 2));
 	expect(await engine.test(PRIME, { kind: "PRP", isConfirmation: true })).toMatchObject({ prime: true, kind: "LL" });
 	expect(new Set(places.values())).toEqual(new Set(["PRPLL 1", "PRPLL 2", "waiting"]));
 	// Factoring needs no free program.
 	expect(await test(10_000_079)).toHaveProperty("factor");
+
 	for (const standIn of standIns) standIn.setFault("");
 	expect((await results).map(({ prime }) => prime)).toEqual([true, true, true]);
 });

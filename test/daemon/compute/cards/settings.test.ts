@@ -56,6 +56,7 @@ it.each([
 
 it("finds settings through links and in a pool, as an editor on Windows has saved them", () => {
 	for (const name of ["bin", "pool"]) mkdirSync(join(home, name));
+
 	// On Windows only administrators may create links.
 	const program = join(home, process.platform === "win32" ? "prpll" : "bin/card");
 	if (process.platform !== "win32") symlinkSync("../prpll", program);

@@ -33,10 +33,12 @@ const HABITS: Record<Imitated, () => Habits> = {
 		const exponent = valueOf("-prp");
 		// Like the real one when it lacks some residues.
 		const power = valueOf("-proof") - 1;
+
 		// The command line comes after config.txt, and the last value counts.
 		const words = [...textOf("config.txt").replaceAll(/^#.*/gm, "").split(/\s+/), ...args];
 		const option = (name: string) => (words.includes(name) ? words[words.lastIndexOf(name) + 1] : undefined);
 		assert(option("-pool") === undefined);
+
 		const tuned = [...textOf("tune.txt").matchAll(/(\S+) # (\d+)/g)].find(([, , limit]) => Number(limit) >= exponent);
 		const shape = (option("-fft") ?? tuned?.[1] ?? "1:1:1").replaceAll("1K", "1024").split(":").slice(0, 3);
 		const length = shape.reduce((product, factor) => product * Number(factor), 2);
@@ -67,8 +69,10 @@ const HABITS: Record<Imitated, () => Habits> = {
 	mprime() {
 		process.chdir(home);
 		process.chdir(args.findLast((word) => word.startsWith("-w"))!.slice(2));
+
 		const settings = readFileSync("prime.txt", "utf8");
 		for (const line of ["UsePrimenet=0", "StressTester=0", "ProofPowerMult=1"]) assert(settings.includes(line));
+
 		const exponent = Number(readFileSync("worktodo.txt", "utf8").split(",")[2]);
 		const name = `p${String(exponent).padStart(7, "0")}`;
 		return {

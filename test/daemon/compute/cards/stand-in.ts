@@ -24,6 +24,7 @@ export class StandIn {
 		this.home = join(folder, "my cards, new -1");
 		this.path = join(this.home, "run it");
 		mkdirSync(this.home);
+
 		const words = [process.execPath, join(import.meta.dirname, "stand-in-main.ts"), kind, this.home];
 		// The stand-in may write to the compile cache, since stripping types would take most of each start.
 		writeFileSync(this.path, `#!/bin/sh\nunset NODE_COMPILE_CACHE_READONLY\n"${words.join('" "')}" "$@"\nexit $?\n`, {

@@ -12,17 +12,24 @@ it("a verification waits during a pause, and then gives its one answer", { timeo
 	const dataDir = bed.folder();
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir });
 	onTestFinished(() => engine.close());
+
 	const file = join(dataDir, "proof");
 	await engine.test(9_697, { kind: "PRP", factorFirst: false, proof: { power: 2, file } });
+
 	const verifier = new PausableVerifier(engine);
 	const answers: unknown[] = [];
-	const verify = async () => void answers.push(await verifier.verifyProof(file));
+	const verify = async () => {
+		answers.push(await verifier.verifyProof(file));
+	};
+
 	const interrupted = verify();
 	await verifier.pause();
 	const waiting = verify();
+
 	// The engine has one worker, so it would answer earlier requests first.
 	const expected = await engine.verifyProof(file);
 	expect(answers.length).toBe(0);
+
 	verifier.resume();
 	await Promise.all([interrupted, waiting]);
 	expect(expected.refusal).toBeNull();

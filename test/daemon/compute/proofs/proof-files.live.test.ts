@@ -55,8 +55,10 @@ beforeEach(() => {
 function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9, options = {}): ProofFiles {
 	const verifyProof = (): Promise<ProofVerdict> =>
 		verdict instanceof Error ? Promise.reject(verdict) : Promise.resolve({ ...VERDICT, ...verdict });
-	const feed = (input: Input): void =>
-		void (input.type === "proofs-stored" ? (stored = input.stored) : inputs.push(input));
+	const feed = (input: Input): void => {
+		if (input.type === "proofs-stored") stored = input.stored;
+		else inputs.push(input);
+	};
 	return new ProofFiles({
 		folder,
 		maxBytes,
@@ -87,6 +89,7 @@ test("a disk that has just become full costs no unexported proof", skipFor(skipR
 	const disk = await SmallDisk.open(mountPoint, 128);
 	onTestFinished(() => disk.close());
 	folder = disk.folderFromOutside;
+
 	const files = open();
 	try {
 		for (const power of [1, 2, 3]) await addOwnProof(files, proofOf(power, `M${EXPONENT}`));
@@ -100,25 +103,30 @@ test("a disk that has just become full costs no unexported proof", skipFor(skipR
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
 	expect(await addOwnProof(files)).toBe(HASH);
+
 	files.readPiece(1, HASH, 0);
 	expect(await nextInput()).toEqual({
 		type: "piece-read",
 		id: 1,
 		bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
 	});
+
 	files.readPiece(2, HASH, PROOF_PIECE_BYTES);
 	expect(await nextInput()).toEqual({
 		type: "piece-read",
 		id: 2,
 		bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES),
 	});
+
 	files.readPiece(3, "x".repeat(43), 0);
 	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
 	expect(await files.list(), "a proof that was only read may not have arrived").toMatchObject([
 		{ isKeptElsewhere: false },
 	]);
+
 	files.markDelivered(HASH, 5002);
 	expect(await files.list()).toMatchObject([{ isKeptElsewhere: true }]);
+
 	files.drop(HASH);
 	await files.flush();
 	expect([...stored.hashes, ...(await readdir(folder))]).toEqual([]);
@@ -133,15 +141,18 @@ test("receipts survive a restart, even those that came before the file or the se
 	const earlier = open({}, 1e9, { club });
 	earlier.markDelivered(HASH, 1);
 	await addOwnProof(earlier);
+
 	for (const peer of [1, 2, 3]) earlier.markDelivered(HASH, peer);
 	earlier.markDelivered(HASH, 3, false);
 	keys.set(2, "bob");
 	await earlier.flush();
 	earlier.close();
 	expect(await readFile(join(folder, `${HASH}.sent`), "utf8")).toBe("ann\ncleo\n!cleo\nbob\n");
+
 	const files = open({}, 1e9, { club });
 	expect(await files.list()).toMatchObject([{ holders: ["ann", "bob"] }]);
 	expect(stored).toMatchObject({ delivered: new Set([HASH]), unexported: new Set([HASH]) });
+
 	files.setKeepers(new Set(["cleo", "eve"]));
 	expect(await files.list()).toMatchObject([{ holders: [], isKeptElsewhere: false }]);
 });
@@ -156,11 +167,14 @@ test.for([CONTENT, Buffer.from("another file")])(
 			const files = open({ refusal });
 			files.storePiece(HASH, 0, file.toString("base64url"));
 			files.check(EXPONENT, HASH);
+
 			const { verdict } = await nextInput();
 			expect(verdict.type === "holds").toBe(refusal === null);
+
 			if (refusal !== null) files.drop(HASH);
 			await files.flush();
 			expect((await readdir(folder)).toSorted()).toEqual([`${HASH}.proof`, `${HASH}.verified`]);
+
 			files.readPiece(1, HASH, 0);
 			expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 		}
@@ -195,8 +209,11 @@ test("a club's relay is not full of a proof that the club has exported, and that
 	const events: string[] = [];
 	const exported = new Set<string>();
 	const feed = (input: Input): void => {
-		if (input.type !== "proofs-stored") inputs.push(input);
-		else for (const hash of input.stored.unexported!.intersection(exported)) files.markExported(hash);
+		if (input.type !== "proofs-stored") {
+			inputs.push(input);
+		} else {
+			for (const hash of input.stored.unexported!.intersection(exported)) files.markExported(hash);
+		}
 	};
 	const options = { workers: 0, club: { keyOf: () => undefined }, emit: (name: string) => events.push(name), feed };
 	const files = open({}, 1.5 * CONTENT.length, options);
@@ -218,6 +235,7 @@ test("a club's relay on a full disk advises more disk space", skipFor(skipReason
 	const disk = await SmallDisk.open(folder, 256);
 	onTestFinished(() => disk.close());
 	folder = join(disk.folderFromOutside, "proofs");
+
 	const events: unknown[] = [];
 	const emit = (name: string, { hint }: { hint: string }) => events.push([name, hint]);
 	const files = open({}, 1e9, { workers: 0, club: { keyOf: () => undefined }, emit });
@@ -255,6 +273,7 @@ test("a stored proof is sent to others, and stays if its hash is offered for ano
 	const { hash } = await receive(files, "member");
 	files.check(100_019, hash, "stranger");
 	expect(await nextInput()).toMatchObject({ verdict: { type: "false" } });
+
 	files.readPiece(1, hash, 0);
 	expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 	expect((await readdir(folder)).toSorted()).toEqual([`${hash}.proof`, `${hash}.waiting`]);
@@ -282,6 +301,7 @@ test("after a restart all waiting proofs are there, and an interrupted verificat
 	const hashes = [(await receive(files, "member", 1)).hash, (await receive(files, "stranger", 2)).hash];
 	files.check(EXPONENT, hashes[0]);
 	await nextInput();
+
 	const restarted = open();
 	onTestFinished(() => restarted.close());
 	expect(await restarted.restore()).toEqual([{ hash: hashes[0], bytes: CONTENT.length }]);
@@ -295,6 +315,7 @@ test("a stranger's proof gets only unused space, and no waiting proof displaces 
 	for (const [index, author] of (["member", "stranger", "stranger", "member", "member"] as const).entries()) {
 		received.push(await receive(files, author, index));
 	}
+
 	expect(received.map(({ outcome }) => outcome)).toEqual(["kept", "kept", "failed", "kept", "failed"]);
 	expect(stored.hashes).toEqual(new Set([own, received[0].hash, received[3].hash]));
 	expect(stored.room.member).toBeLessThan(CONTENT.length);
@@ -305,6 +326,7 @@ test("waiting proofs leave the disk space that a test has planned to use", skipF
 	const disk = await SmallDisk.open(mountPoint, 512);
 	onTestFinished(() => disk.close());
 	folder = join(disk.folderFromOutside, "proofs");
+
 	try {
 		const files = open();
 		const { power } = (await files.plan(EXPONENT, 1, 3))!;
@@ -351,6 +373,7 @@ test("a file with an unexpected hash is refused, even if it is valid; it can be 
 	files.storePiece(HASH, 0, "AAAA");
 	files.check(EXPONENT, HASH);
 	expect(await nextInput()).toMatchObject({ verdict: { type: "wrong-file" } });
+
 	files.storePiece(HASH, 0, CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES));
 	files.storePiece(HASH, PROOF_PIECE_BYTES, CONTENT.toString("base64url", PROOF_PIECE_BYTES));
 	files.check(EXPONENT, HASH);
@@ -362,12 +385,14 @@ test("if there is no space, the proofs of others are deleted first, then the old
 	const file = join(folder, "M1-1.new");
 	const hashes: string[] = [];
 	await writeFile(join(folder, "newer and checked.proof"), CONTENT);
+
 	for (const byte of [1, 2, 3]) {
 		await writeFile(file, Buffer.from(CONTENT).fill(byte));
 		hashes.push((await files.addOwn({ ...SUMMARY, file }, byte === 1 ? EXPONENT : undefined))!.hash);
 		await files.removeNew(() => true);
 		await utimes(join(folder, `${hashes.at(-1)}.proof`), byte, byte);
 	}
+
 	const kept = hashes.slice(1).flatMap((hash) => [`${hash}.proof`, `${hash}.own`]);
 	expect((await readdir(folder, { recursive: true })).toSorted()).toEqual(
 		[...kept, "primes", join("primes", `M${EXPONENT}.proof`)].toSorted(),
@@ -379,6 +404,7 @@ test("the unfinished downloads of an earlier run are listed, and can be dropped"
 	const files = open();
 	onTestFinished(() => files.close());
 	expect(await files.restore()).toEqual([{ hash: "x", bytes: 3 }]);
+
 	files.drop("x");
 	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
 });
@@ -387,12 +413,15 @@ test("a proof also stays where a continued test looks for it, until that test is
 	const name = `M${EXPONENT}-1.new`;
 	const files = open();
 	await writeFile(join(folder, name), CONTENT);
+
 	// The second time stands for a test that continues after a crash.
 	for (let time = 0; time < 2; time++) {
 		expect(await files.addOwn({ ...SUMMARY, file: join(folder, name) })).toMatchObject({ hash: HASH });
 	}
+
 	await files.removeNew((exponent) => exponent !== EXPONENT);
 	expect(CONTENT.equals(await readFile(join(folder, name)))).toBe(true);
+
 	await files.removeNew((exponent) => exponent === EXPONENT);
 	expect((await readdir(folder)).toSorted()).toEqual([`${HASH}.own`, `${HASH}.proof`]);
 	expect(failures).toEqual([]);
@@ -407,6 +436,7 @@ test("a file that is only passed on needs the right hash, and no engine", async 
 		files.keep(EXPONENT, hash);
 		await expect.poll(() => inputs.length).toBe(index + 1);
 	}
+
 	expect(inputs).toMatchObject([{ outcome: "kept" }, { outcome: "wrong-file" }]);
 	expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toEqual([`${HASH}.proof`]);
 });
@@ -430,12 +460,15 @@ test("a check shows its progress until it ends", async () => {
 				return verdict.promise;
 			},
 		},
-		feed: (input) => void inputs.push(input),
+		feed: (input) => {
+			inputs.push(input);
+		},
 		onFailure: () => {},
 	});
 	files.storePiece(HASH, 0, CONTENT.toString("base64url"));
 	files.check(EXPONENT, HASH);
 	await expect.poll(() => files.running()).toEqual([{ exponent: EXPONENT, done: 0.25, to_go: 6 }]);
+
 	verdict.reject(new EngineError("the process has died"));
 	await until("the check has ended", () => inputs.some(({ type }) => type === "proof-checked"));
 	expect(files.running()).toEqual([]);

@@ -51,7 +51,9 @@ it.each([
 	mkdirSync(join(folder, "primes"));
 	for (const exponent of primes) writeFileSync(join(folder, "primes", `M${exponent}.proof`), "");
 	const events: unknown[] = [];
-	const emit = (name: string, fields: object): void => void events.push("exponent" in fields ? fields.exponent : name);
+	const emit = (name: string, fields: object): void => {
+		events.push("exponent" in fields ? fields.exponent : name);
+	};
 	const contextOf = (exponent: number) => ({
 		isChecked: [CHECKED, 29, row.checked].includes(exponent),
 		isInUse: exponent === row.inUse,

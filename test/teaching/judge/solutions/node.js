@@ -44,15 +44,18 @@ function parse(bytes) {
 	} catch {
 		return null;
 	}
+
 	if (typeof message !== "object" || message === null || Array.isArray(message)) return null;
 	const { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data, msg_originator_addr } = message;
 	if (typeof msg_type !== "string" || !isCount(msg_forwarder)) return null;
 	if (!["PING", "PONG", "PRIME"].includes(msg_type)) return { msg_type: "?", msg_forwarder };
 	if (!isCount(msg_id) || !isCount(msg_originator) || !isCount(ttl, 0, 64)) return null;
+
 	const known = { msg_type, msg_id, msg_forwarder, msg_originator, ttl, data };
 	if (msg_type !== "PRIME") return data === null && msg_originator === msg_forwarder ? known : null;
 	if (!isCount(data, 2)) return null;
 	if (msg_originator_addr === undefined) return known;
+
 	return typeof msg_originator_addr === "string" && msg_originator_addr.length <= 262
 		? { ...known, msg_originator_addr }
 		: null;
@@ -67,6 +70,7 @@ function read(link, chunk) {
 		const message = parse(line);
 		if (message !== null) respond(link, message);
 	}
+
 	if (link.received.length > MAX_LINE_BYTES) close(link);
 }
 
@@ -102,11 +106,14 @@ function open(socket, address) {
 
 function close(link) {
 	if (!links.delete(link)) return;
+
 	link.socket.destroy();
 	if (addresses.has(link.address)) lost(link.address);
 	if (link.peer === null) return;
+
 	ended.set(link.peer, link.lastId);
 	if (chosen.get(link.peer) !== link) return;
+
 	chosen.delete(link.peer);
 	for (const other of linksTo(link.peer)) chosen.set(link.peer, other);
 }
@@ -142,9 +149,15 @@ function bind(link, peer) {
 	link.peer = peer;
 	const others = linksTo(peer).filter((other) => other !== link);
 	const earlier = chosen.get(peer);
-	if (others.length > 1) for (const other of others) if (other !== earlier) close(other);
+	if (others.length > 1) {
+		for (const other of others) {
+			if (other !== earlier) close(other);
+		}
+	}
+
 	const dialler = (one) => (one.address === null ? peer : id);
 	if (earlier === undefined || dialler(link) <= dialler(earlier)) chosen.set(peer, link);
+
 	const state = addresses.get(link.address);
 	if (state !== undefined) Object.assign(state, { lostAt: null, failures: 0 });
 }
@@ -155,12 +168,17 @@ function respond(link, message) {
 	const { msg_type, msg_forwarder: forwarder } = message;
 	const isFirst = link.peer === null;
 	if (isFirst && forwarder === id) return closeSelfLink(link);
+
 	if (isFirst) {
 		noticeRestart(message);
 		bind(link, forwarder);
-	} else if (forwarder !== link.peer) return;
+	} else if (forwarder !== link.peer) {
+		return;
+	}
+
 	noteAlive(link, message);
 	if (msg_type === "PRIME") link.announced = `${message.data} ${message.msg_originator}`;
+
 	if (msg_type !== "?" && isNew(message)) {
 		if (msg_type === "PING") write(link, create("PONG"));
 		if (msg_type === "PRIME") prime(link, message);
@@ -183,7 +201,9 @@ function noteAlive(link, { msg_originator, msg_id }) {
 	peers.set(link.peer, link.lastSeen);
 	if (msg_originator === link.peer) link.lastId = Math.max(link.lastId, msg_id);
 	if (chosen.get(link.peer) !== link || id > link.peer) return;
-	for (const other of linksTo(link.peer)) if (other !== link) close(other);
+	for (const other of linksTo(link.peer)) {
+		if (other !== link) close(other);
+	}
 }
 
 /** A lower msg_id than before means that the peer has restarted: forget its messages. */
@@ -194,9 +214,11 @@ function noticeRestart({ msg_originator, msg_forwarder, msg_id }) {
 
 function isNew({ msg_originator, msg_id }) {
 	if (msg_originator === id) return false;
+
 	if (!seen.has(msg_originator)) seen.set(msg_originator, new Set());
 	const ids = seen.get(msg_originator);
 	if (ids.has(msg_id)) return false;
+
 	ids.add(msg_id);
 	if (ids.size > 8_192) ids.delete(ids.values().next().value);
 	return true;
@@ -211,7 +233,9 @@ function evict() {
 	for (const link of links) {
 		if (now - link.lastSeen > (link.peer === null ? FIRST_MESSAGE_TIMEOUT : STALE_AFTER)) close(link);
 	}
-	for (const [peer, lastSeen] of peers) if (now - lastSeen > STALE_AFTER) peers.delete(peer);
+	for (const [peer, lastSeen] of peers) {
+		if (now - lastSeen > STALE_AFTER) peers.delete(peer);
+	}
 }
 
 // Primes
@@ -219,8 +243,10 @@ function evict() {
 function prime(link, message) {
 	const { data: p, msg_originator: originator, msg_originator_addr: address = `127.0.0.1:${originator}` } = message;
 	if (!verified.has(p) && isRefuted(p)) return;
+
 	peers.set(originator, Date.now());
 	addAddress(address.slice(0, address.lastIndexOf(":")), Number(address.slice(address.lastIndexOf(":") + 1)), false);
+
 	if (message.ttl > 0) {
 		for (const [peer, other] of chosen) {
 			if (peer !== link.peer && peer !== originator) write(other, copy(message, message.ttl - 1));
@@ -259,11 +285,13 @@ let isSearching = false;
  */
 async function generate() {
 	if (isSearching) return;
+
 	isSearching = true;
 	let p = largest.p + 1;
 	while (!(await isMersenne(p))) p = Math.max(p, largest.p) + 1;
 	isSearching = false;
 	if (p <= largest.p) return;
+
 	const message = create("PRIME", 2, p);
 	verified.add(p);
 	largest = { p, finder: id, message };
@@ -272,7 +300,9 @@ async function generate() {
 
 /** The quick check: p is not prime, or 2^p - 1 has a factor 2kp + 1 with k up to 40. */
 function isRefuted(p) {
-	for (let d = 2; d * d <= p && d <= 10_000; d++) if (p % d === 0) return true;
+	for (let d = 2; d * d <= p && d <= 10_000; d++) {
+		if (p % d === 0) return true;
+	}
 	for (let k = 1n; k <= 40n; k++) {
 		const q = 2n * k * BigInt(p) + 1n;
 		if (p < 64 && q >= 2n ** BigInt(p) - 1n) return false;
@@ -296,7 +326,11 @@ function powerOfTwo(exponent, modulus) {
  */
 async function isMersenne(p) {
 	if (p === 2) return true;
-	for (let d = 2; d * d <= p; d++) if (p % d === 0) return false;
+
+	for (let d = 2; d * d <= p; d++) {
+		if (p % d === 0) return false;
+	}
+
 	const bits = BigInt(p);
 	const m = (1n << bits) - 1n;
 	let s = 4n;
@@ -306,9 +340,11 @@ async function isMersenne(p) {
 		s = (s & m) + (s >> bits);
 		s = (s & m) + (s >> bits);
 		if (Date.now() < stepEnd) continue;
+
 		await new Promise((resolve) => setImmediate(resolve));
 		stepEnd = Date.now() + STEP_MS;
 	}
+
 	return s % m === 0n;
 }
 
@@ -326,7 +362,9 @@ for (const [every, routine] of [
 	setTimeout(
 		() => {
 			void routine();
-			setInterval(() => void routine(), every);
+			setInterval(() => {
+				routine();
+			}, every);
 		},
 		// Nodes that start together take turns to find primes, since each starts its search at another
 		// time.

@@ -66,6 +66,7 @@ test.each([1, 2, 4, 8])(
 			[/two or three|fewer are enough/, `randomPeers(state, ${first}), find`, "randomPeers(state, 2), find"],
 		] as const;
 		const unused = new Set(steps);
+
 		let code = change(`let hasHeard = false;\n${fanOut(first).js}`, [
 			"if (message.data >",
 			"hasHeard ||= message.data === state.biggest_prime;\nif (message.data >",
@@ -102,6 +103,7 @@ test.each([
 		expect(text.includes("is called")).toBe(targetsMet > 0);
 		scores.push(score);
 	}
+
 	expect(scores.at(-1)).toEqual(scores[0]);
 });
 

@@ -9,7 +9,9 @@ function browser(stored: string | null = null): () => Drafts {
 	return () =>
 		new Drafts(() => ({
 			getItem: (key) => items.get(key) ?? null,
-			setItem: (key, value) => void items.set(key, value),
+			setItem: (key, value) => {
+				items.set(key, value);
+			},
 		}));
 }
 
@@ -33,9 +35,11 @@ test("an example is only shown, and editing it sets the draft aside", () => {
 	expect(drafts.code("exercise")).toEqual(solutionOf("js"));
 	expect(drafts.hidesOwnCode("exercise")).toBe(true);
 	expect(open().code("exercise")).toBe("mine");
+
 	drafts.edit("exercise", "edited example");
 	drafts.show("exercise", solutionOf("js"));
 	drafts.replace("exercise", "moved here");
+
 	const later = open();
 	expect([later.code("exercise"), ...later.earlier("exercise").map(({ code }) => code)]).toEqual([
 		"moved here",
@@ -47,6 +51,7 @@ test("an example is only shown, and editing it sets the draft aside", () => {
 test("a tab does not overwrite what another has saved for a different task", () => {
 	const open = browser();
 	open().edit("challenge", "before");
+
 	const [first, second] = [open(), open()];
 	first.edit("challenge", "first");
 	second.edit("exercise", "second");

@@ -227,11 +227,14 @@ describe.each(LANGUAGES)("%s", (language) => {
 				rules.filter((holds, index) => earned[index] && !holds),
 				code,
 			).toEqual([]);
+
 			if (feedback.tone === "done") break;
 			expect(feedback.title, code).toContain(next);
+
 			earned = rules;
 			code = feedback.shortcut?.code ?? feedback.answers!.find((answer) => answer.code !== null)!.code!;
 		}
+
 		expect(code).not.toContain(BLANK);
 	});
 
@@ -267,6 +270,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(grade.next).toBe("");
 		expect(feedback.offer).toEqual({ type: "challenge" });
 		expect(headlineOf(outcome, "exercise")[0]).toBe("Your network survives churn.");
+
 		const { peers, largest, log } = viewOfNode(trace, 5, 40_000);
 		expect(peers.length).toBeGreaterThan(1);
 		expect(peers.filter(({ silentMs }) => silentMs < 0 || silentMs > 11_000)).toEqual([]);

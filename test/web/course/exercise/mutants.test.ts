@@ -24,12 +24,15 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 		for (const code of mutantsOf(solution)) {
 			const program = await loadProgram(code).catch(() => null);
 			if (program === null) continue;
+
 			const verdict = checkRules(program, { code, language });
 			const { evidence } = verdict;
 			const effects = await runPlainly({ code, language });
 			expect.soft(evidence === null, code).toBe(isDeepStrictEqual(effects, correct));
+
 			if (evidence === null) continue;
 			counts.wrong++;
+
 			const broken = brokenRules(effects, correct);
 			const sent = effects.flatMap((effect) => effect?.sent ?? []);
 			const forwards = sent.some(({ msg_type, ttl }) => msg_type === "PRIME" && ttl >= 0);
@@ -40,16 +43,20 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 				const isShown = id === "duplicate" ? respondsToOthers(effects) : forwards;
 				if (status === "waits") expect.soft(isShown, `${id}\n${code}`).toBe(false);
 			}
+
 			// For an error the panel names no rule.
 			if (evidence.call.error !== null) continue;
 			expect.soft(broken, code).toContain(evidence.rule);
+
 			const repair = await findRepair({ code, language }, verdict, loadProgram);
 			if (repair === null) continue;
+
 			counts.repaired++;
 			expect
 				.soft(brokenRules(await runPlainly({ code: repair.code, language }), correct), repair.code)
 				.not.toContain(evidence.rule);
 		}
+
 		expect(counts.wrong).toBeGreaterThan(100);
 		expect(counts.repaired).toBeGreaterThan(40);
 	},

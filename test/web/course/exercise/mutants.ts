@@ -56,13 +56,16 @@ export function mutantsOf(source: Code): string[] {
 			mutants.push(...[...replacements(line, group)].map((changed) => lines.with(index, changed)));
 		}
 	}
+
 	return [...new Set(mutants.map((mutant) => `${mutant.join("\n")}\n`))];
 }
 
 function* replacements(line: string, group: readonly string[]): Generator<string> {
 	for (const from of group) {
 		for (let at = line.indexOf(from); at >= 0; at = line.indexOf(from, at + 1)) {
-			for (const to of group) if (to !== from) yield line.slice(0, at) + to + line.slice(at + from.length);
+			for (const to of group) {
+				if (to !== from) yield line.slice(0, at) + to + line.slice(at + from.length);
+			}
 		}
 	}
 }

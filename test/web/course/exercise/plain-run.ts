@@ -22,6 +22,7 @@ const MESSAGES = Array.from({ length: 300 }, (): Message => {
 	const [msg_id, msg_forwarder] = [random.integer(0, 23), pick([...PEERS, 4_005])];
 	const header = { msg_id, msg_forwarder, msg_originator: msg_forwarder, ttl: 0 };
 	if (msg_id % 4 === 0) return { ...header, msg_type: msg_id % 8 === 0 ? "PING" : "PONG", data: null };
+
 	const msg_originator = pick([...PEERS, ID, 4_007]);
 	const data = msg_originator === ID ? 17 : [3, 17, 19, 9_689, 5][msg_id % 5]!;
 	return { ...header, msg_type: "PRIME", msg_originator, ttl: random.integer(0, 4), data };
@@ -54,6 +55,7 @@ export async function runPlainly({ code, language }: Code): Promise<Effects[]> {
 	if (language === "py") {
 		return JSON.parse((await interpreter()).runPython(PYTHON_DRIVER)(code, JSON.stringify(MESSAGES)));
 	}
+
 	const respond = runInThisContext(`(() => {${code.replace("export default", "return")}})()`) as Respond;
 	const seen = new Set<string>();
 	const hasSeen = (message: Message): boolean => message.msg_originator === ID || seen.has(keyOf(message));
@@ -88,6 +90,7 @@ export function brokenRules(actual: readonly Effects[], correct: readonly Effect
 		if (isDeepStrictEqual(actual[index], correct[index])) return [];
 		if (message.msg_originator === ID) return ["not-back"];
 		if (MESSAGES.slice(0, index).some((other) => keyOf(other) === keyOf(message))) return ["duplicate"];
+
 		const { alive = [], largest = LARGEST, sent = [] } = actual[index] ?? {};
 		const expected = correct[index]!;
 		const isPrime = message.msg_type === "PRIME";
@@ -106,6 +109,7 @@ export function brokenRules(actual: readonly Effects[], correct: readonly Effect
 				sent.some((copy) => !isDeepStrictEqual({ ...copy, to: model.to, ttl: model.ttl }, model)),
 			"not-back": isPrime && sent.some(({ to }) => to === message.msg_forwarder || to === message.msg_originator),
 		};
+
 		// A PONG and a PRIME with ttl 0 require no message, but an exception is not a valid way to send none.
 		if (actual[index] === null && message.ttl === 0) isBroken[isPrime ? "ttl" : "pong"] = true;
 		return Object.entries(isBroken).flatMap(([rule, is]) => (is ? (rule as RuleId) : []));
