@@ -216,6 +216,7 @@ export class WorkFolder {
 		};
 		recording.checksum = checksumOfRecording(recording);
 		this.#pendingRecordings.add(recording);
+
 		if (this.#reserve.isFull()) onWait?.();
 
 		return this.#enqueue(async () => {

@@ -99,6 +99,7 @@ export class PendingConnections<Item> {
 			networkOf(this.hosts.get(other)!),
 		).flat();
 		const busiestSources = largestGroups(inBusiestNetworks, (other) => sourceOf(this.hosts.get(other)!));
+
 		// Ties are broken at random, so that nobody gains by connecting first.
 		const oldest = busiestSources[Math.floor(this.#random() * busiestSources.length)]![0]!;
 		this.leave(oldest);

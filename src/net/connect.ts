@@ -25,6 +25,7 @@ export async function connectToAny(hosts: readonly string[], options: ConnectOpt
 	const attempts = new Map<Socket, NodeJS.Timeout>();
 	const errors: NodeJS.ErrnoException[] = [];
 	const untried = [...hosts];
+
 	const tryNext = (): void => {
 		const host = untried.shift();
 		if (host === undefined) return;

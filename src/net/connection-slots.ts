@@ -116,7 +116,9 @@ export class ConnectionSlots {
 
 		// Nearby hosts are exempt from the limit on silent links, since they all reconnect together after a restart.
 		const isNearby = isInRoom || reachOf(host) === "private" || isExempt(host, this.#limits);
-		const evicted = isNearby ? undefined : this.#silent.enter(link, host);
+		if (isNearby) return undefined;
+
+		const evicted = this.#silent.enter(link, host);
 		if (evicted !== undefined) this.remove(evicted);
 		return evicted;
 	}

@@ -82,6 +82,7 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 	};
 	const secured =
 		direction === "dialled" ? connect({ socket, ...clientOptions }) : new TLSSocket(socket, serverOptions);
+
 	let isSecured = false;
 	secured.on(direction === "dialled" ? "secureConnect" : "secure", () => {
 		isSecured = true;
@@ -100,6 +101,7 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 			socket.destroy();
 		}
 	});
+
 	socket.on("error", (error) => reject(new Error(reasonOf(error))));
 	socket.on("close", () => reject(new Error(HUNG_UP)));
 	return promise;

@@ -188,6 +188,7 @@ export class ReadScheduler {
 		const { lines, isDrained } = readUntil(reader, endMs);
 		const ms = Math.min(performance.now() - nowMs, lines * MAX_LINE_MS);
 		const bytes = reader.bytesRead - bytesBefore;
+
 		if (isDrained && bytes < MIN_MESSAGE_BYTES) this.#charge(reader, nowMs, PARTIAL_MESSAGE_COST);
 		else this.#charge(reader, nowMs, { ms: READ_OVERHEAD.ms + ms, bytes: READ_OVERHEAD.bytes + bytes });
 		return isDrained;
@@ -224,7 +225,6 @@ export class ReadScheduler {
 
 		const pauseMs = FLOOD_PAUSE_FACTOR * otherWorkMs;
 		this.#bucketEmptyAtMs = Math.max(this.#bucketEmptyAtMs, nowMs) + pauseMs;
-
 		const pausedUntilMs = Math.min(nowMs + MAX_PAUSE_MS, Math.max(this.#pausedUntilMs, nowMs) + pauseMs);
 		this.#pausedUntilMs = Math.max(this.#pausedUntilMs, pausedUntilMs);
 	}

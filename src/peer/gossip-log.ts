@@ -118,8 +118,8 @@ export class GossipLog {
 			this.#limit = new TokenBucket(this.#dependencies.clock.now(), LINE_RATE);
 			this.#largestLogged = 2;
 		}
-
 		if (output.type === "event") return this.#dependencies.log(output.event, output.facts);
+
 		if (output.type !== "send" && output.type !== "message-received") return;
 
 		const { msg_type } = output.message;

@@ -64,7 +64,6 @@ export class Membership {
 	/** Call this only after the stored results are loaded. */
 	start(): void {
 		const { self, database, feed } = this.#node;
-
 		// Publish the node's name only if it was set with --name, because the default may reveal the computer's host name.
 		const publishedName = database.summaries.get(self.key)?.name ?? "";
 		const { name } = this.#config;
@@ -167,8 +166,8 @@ export class Membership {
 		this.#members.update(view.machines);
 		if (this.#club.isClub) this.#soleCopies.updateKeepers(view.machines);
 		this.#club.report(view);
-		if (this.#hasLoggedDistantWork || this.#config.workers === 0) return;
 
+		if (this.#hasLoggedDistantWork || this.#config.workers === 0) return;
 		const distant = distantWork(view.shared, this.#config);
 		if (distant === null) return;
 

@@ -58,12 +58,10 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 			// No network can break a link within this machine. It ends because its user stops, resets or cuts off a node.
 			if (!isLoopback(parseAddress(address)?.host ?? "")) unstableLinks.onOpened(now(), peer);
 		}
-
 		if (name === "link-closed") {
 			const { peer, reason, still_linked: isStillLinked } = fields as NodeEvents["link-closed"];
 			if (isStillLinked !== true) unstableLinks.onClosed(now(), peer, reason);
 		}
-
 		if (name === "address-changed") {
 			const { address } = fields as NodeEvents["address-changed"];
 			advertised.onChanged(address);

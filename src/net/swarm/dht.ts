@@ -86,8 +86,8 @@ export async function openDht({ package: Dht, host, port }: DhtOptions): Promise
 	// The relay forwards traffic between nodes that cannot reach each other directly.
 	const relay = new Relay(Dht, /* onFirstPair */ () => {});
 	await relay.announce(nodes[0]!);
-
 	const timer = setInterval(() => void relay.announce(nodes[0]!), RELAY_ANNOUNCE_INTERVAL_MS);
+
 	return async () => {
 		clearInterval(timer);
 		await Promise.all(nodes.map((node) => node.destroy({ force: true })));

@@ -27,8 +27,8 @@ export class DuplicateKeyDetector {
 		const tokens = record?.value ?? Buffer.alloc(0);
 		const position = tokens.indexOf(this.#token);
 		if (position >= 0) return position + TOKEN_BYTES < tokens.length;
-		const appended = Buffer.concat([tokens, this.#token]).subarray(-MAX_TOKENS * TOKEN_BYTES);
 
+		const appended = Buffer.concat([tokens, this.#token]).subarray(-MAX_TOKENS * TOKEN_BYTES);
 		// Raise the sequence number by a random amount, so that all DHT nodes pick the same winner among simultaneous
 		// writes.
 		const seq = (record?.seq ?? 0) + 1 + this.#token.readUInt16LE();

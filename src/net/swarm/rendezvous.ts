@@ -120,7 +120,6 @@ export class Rendezvous {
 		const { topic } = this.#options;
 		const keyPair = dht.defaultKeyPair;
 		this.#server?.refresh();
-
 		const query =
 			this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
@@ -152,12 +151,12 @@ export class Rendezvous {
 		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a
 		// symmetric NAT at both ends.
 		let isPunching = false;
-
 		// Besides the port at which the peer was last seen, try FIRST_PORT, the only port that stays the same when the peer
 		// restarts.
 		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
 		const direct = { holepunch: () => (isPunching = true), relayAddresses };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
+
 		const stream = this.#dht?.connect(Buffer.from(key, "base64url"), isRelayed ? relayed : direct);
 		stream?.on("error", ({ code }: NodeJS.ErrnoException) => {
 			if (code === "HOLEPUNCH_ABORTED" && !isPunching) onUnpunchable();

@@ -143,6 +143,7 @@ export class Swarm {
 		if (didAnswer !== this.#doesDhtAnswer) this.#options.onDhtReachable(didAnswer);
 		this.#doesDhtAnswer = didAnswer;
 		if (didAnswer) this.#searches++;
+
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
@@ -172,7 +173,6 @@ export class Swarm {
 		const key = keyOfAddress(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
-
 		// Clear the peer's relay-only mark. This dial sets it again if a relay is still the only way to connect.
 		this.#unpunchable.delete(key);
 
@@ -250,9 +250,9 @@ export class Swarm {
 		}
 
 		this.#connecting.delete(stream);
+
 		const swarmKey = stream.remotePublicKey.toString("base64url");
 		const address = `udp:${formatAddress({ host, port: stream.rawStream.remotePort })}`;
-
 		if (direction === "accepted" && this.#linkCount >= this.#options.links.max) this.#replacedAtMs = performance.now();
 		this.#linkCount++;
 		duplex.once("close", () => this.#onLinkClosed());
@@ -263,8 +263,8 @@ export class Swarm {
 		this.#linkCount--;
 		if (this.#linkCount === 0) this.#isOffline = true;
 		if (!this.#needsLinks || this.#isStopped) return;
-		this.#searches = 0;
 
+		this.#searches = 0;
 		// Schedule the next DHT search sooner. Skip this while a search is running, since it schedules the next one when it
 		// ends.
 		const delayMs = Math.random() * MAX_SEARCH_JITTER_MS;

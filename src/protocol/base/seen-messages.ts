@@ -20,9 +20,9 @@ export class SeenMessages {
 
 		const ids = this.#ids.get(originator) ?? new Set();
 		ids.add(id);
-
 		// Sets and Maps iterate in insertion order, so the first key is the oldest.
 		if (ids.size > MAX_SEEN_PER_ORIGINATOR) ids.delete(ids.keys().next().value!);
+
 		this.#ids.set(originator, ids);
 		if (this.#ids.size > MAX_ORIGINATORS) this.#ids.delete(this.#ids.keys().next().value!);
 		return true;

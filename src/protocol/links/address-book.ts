@@ -182,7 +182,8 @@ export class AddressBook {
 		// A DHT peer counts as being on the internet, wherever its packets come from.
 		const learnedFrom = link.path === "tcp" ? reachOf(link.opened.host) : "public";
 		if (advertised === undefined) {
-			return learnedFrom === "loopback" ? this.#addGuesses(now, link, { id, wasLinked: false }) : undefined;
+			if (learnedFrom === "loopback") this.#addGuesses(now, link, { id, wasLinked: false });
+			return;
 		}
 
 		const parsed = parseAddress(advertised);
@@ -265,8 +266,8 @@ export class AddressBook {
 			if (history.hasExpired(now + this.#clockLagMs())) list.entries.delete(address);
 			return false;
 		}
-		if (failure === null || history.loggedCauses.has(failure.cause)) return false;
 
+		if (failure === null || history.loggedCauses.has(failure.cause)) return false;
 		history.loggedCauses.add(failure.cause);
 		return true;
 	}

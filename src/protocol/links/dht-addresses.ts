@@ -210,12 +210,13 @@ export class DhtAddresses {
 
 		const isInbound = entry.state === "idle";
 		const links = this.#inState("inbound", "outbound");
-
 		// An inbound link replaces only another inbound one, so that those who dial this node cannot take over all its
 		// links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
+
 		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);
+
 		this.entries.set(address, {
 			...entry,
 			state: isInbound ? "inbound" : "outbound",
@@ -224,8 +225,8 @@ export class DhtAddresses {
 			udpAddress,
 		});
 		this.#updateNextDue();
-		if (!isRotation && links.length < this.#linkLimits.max) return null;
 
+		if (!isRotation && links.length < this.#linkLimits.max) return null;
 		return replaceable[this.#randomIndex(replaceable)]?.address ?? null;
 	}
 
@@ -240,6 +241,7 @@ export class DhtAddresses {
 
 		const capMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), REDIAL_CAP.maxMs);
 		entry.dueAt = now + (0.5 + this.#random() / 2) * capMs;
+
 		if (!canBeDialled(entry)) this.entries.delete(address);
 		this.#dropOldest();
 		this.#updateNextDue();

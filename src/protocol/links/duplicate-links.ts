@@ -35,8 +35,8 @@ export class DuplicateLinks {
 
 		const oldStandby = earlier.standby;
 		link.isContender = earlier.opened.direction === link.opened.direction && link.provedKey === null;
-		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
 
+		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
 		// Move the peer to the end of the map, so that closeExpired() handles pairs of duplicate links in the order in
 		// which they arose.
 		if (oldStandby === null) this.active.delete(peer);

@@ -56,7 +56,6 @@ export class IdConflicts {
 
 		const id = holder.peer!;
 		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
-
 		// If the peers have no keys, the only sign of a second node with this id is that it reconnects soon after being
 		// rejected.
 		const isRetry = link.openedAt >= holder.lastConflictAt && link.openedAt - holder.lastConflictAt <= MAX_RETRY_MS;

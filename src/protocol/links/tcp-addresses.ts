@@ -314,8 +314,8 @@ export class TcpAddresses {
 		}
 
 		const addresses = this.#choose(now, candidates);
-		this.nextDueAt = Infinity;
 
+		this.nextDueAt = Infinity;
 		for (const { isInUse, state, dueAt } of this.entries.values()) {
 			if (!isInUse) this.#wakeAt(dueAt <= now || state === "full" ? retryAt : dueAt);
 		}
@@ -334,7 +334,6 @@ export class TcpAddresses {
 		for (const { address } of configured) {
 			if (this.take(now, address)) addresses.push(address);
 		}
-
 		for (const { address } of missingLinks > 0 ? learned.toSorted(byLastDial) : []) {
 			if (addresses.length < missingLinks && this.take(now, address)) addresses.push(address);
 		}
@@ -462,7 +461,6 @@ export class TcpAddresses {
 		const isTooMany = this.#where(({ state }) => state === "linked").length > this.#wantedLinks;
 		if (!isTooMany || entry.kind === "configured") return null;
 		if (wasLost && others.length + 1 < MIN_LINKS_TO_DROP_ONE) return null;
-
 		return others[0]?.address ?? null;
 	}
 

@@ -175,6 +175,7 @@ export function isRecordUpTo(maxExponent: number, wire: unknown): wire is Journa
 	}
 	if (kind === "V") return wire.length === 3 && isResidue(first);
 	if (kind === "K") return wire.length === 4 && isCount(first) && first >= exponent && typeof second === "string";
+
 	if (kind !== "F") return true;
 	if (
 		wire.length > 4 ||
@@ -184,7 +185,6 @@ export function isRecordUpTo(maxExponent: number, wire: unknown): wire is Journa
 	) {
 		return false;
 	}
-
 	return second === undefined || isCount(second);
 }
 
@@ -263,11 +263,11 @@ export function readProofPiece(value: unknown): ProofPiece | undefined {
 	const { hash, at, bytes, stored, copy } = fieldsOf(value);
 	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
 	if (bytes === undefined) return copy === "spare" ? { hash, at, copy } : { hash, at };
+
 	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) {
 		return undefined;
 	}
 	if (bytes === "" && (copy === "last" || copy === "deleted")) return { hash, at, bytes, copy };
-
 	return stored === true ? { hash, at, bytes, stored } : { hash, at, bytes };
 }
 
