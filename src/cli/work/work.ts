@@ -1,7 +1,7 @@
 // The `work` command: does the assignments that GIMPS's server hands out, which are lines in a folder's worktodo.txt.
 // Results go to results.json.txt and to stdout. With --primenet, the program AutoPrimeNet fetches assignments and
 // uploads results. Ctrl-C saves the work, and the same command resumes it.
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { scaleTiming } from "../../common/scale-timing.ts";
 import { type Config, UsageError } from "../../options/reading.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
@@ -268,7 +268,7 @@ async function work(
 			hung: engine.hangs?.() ?? [],
 			deleted_line: workers.warnings,
 			primenet: client?.warnings ?? [],
-			old_lock: oldLockWarnings(dir),
+			old_lock: oldLockWarnings(resolve(dir)),
 		}),
 		notes: () => [...engine.notes(), ...(workers.isLeaving && !workers.hasLeft ? [LEAVING_NOTE] : [])],
 		failures: problems.failures,

@@ -1,8 +1,8 @@
 // The command work as a user runs it: what it reads, writes and prints, and how it exits.
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
-import { appendFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync, realpathSync } from "node:fs";
+import { appendFile, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -328,6 +328,17 @@ describe("the command work", () => {
 			expect(await text()).toBe("PRP=1,2,756839,-1\n");
 		},
 	);
+
+	it("names an old lock by its full path, because status may run in another folder", async () => {
+		await put("");
+		await put("", "other.lck");
+		await utimes(join(folder, "other.lck"), 0, 0);
+
+		spawnSync(process.execPath, [CLI, "work", "--dir", ".", "--exit-when-done"], { cwd: folder, env: ENVIRONMENT });
+
+		const { warnings } = JSON.parse(await text("gimps-data/status.json"));
+		expect(warnings).toEqual([expect.stringContaining(join(realpathSync(folder), "other.lck"))]);
+	});
 
 	it("waits for another program's lock, and continues when it is gone", async () => {
 		await put("Test=61\n");
