@@ -327,8 +327,17 @@ async function warnAboutAccount({ folder, flags, log, signal }: AutoPrimeNetOpti
 
 /** The work preference that AutoPrimeNet has stored in this folder, which applies without --workpref. */
 export function storedPreference(folder: string): string | undefined {
+	return /^WorkPreference\s*=\s*(\d+)/m.exec(readSettings(folder))?.[1];
+}
+
+/** False if the user has turned off AutoPrimeNet's uploads of proofs in this folder. */
+export function uploadsProofs(folder: string): boolean {
+	return !/^ProofUploads\s*[=:]\s*(0|no|false|off)\s*$/im.test(readSettings(folder));
+}
+
+function readSettings(folder: string): string {
 	const read = (name: string): string => attempt(() => readFileSync(join(folder, name), "utf8"), "");
-	return /^WorkPreference\s*=\s*(\d+)/m.exec(read("autoprimenet.ini") || read("prime.ini"))?.[1];
+	return read("autoprimenet.ini") || read("prime.ini");
 }
 
 /** Parses a server response that bin/start-autoprimenet.py has printed. The protocol's fields arrive as strings. */

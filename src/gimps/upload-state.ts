@@ -27,6 +27,8 @@ const SENT_FILE = "results_sent.txt";
  * and as an extra extension of a proof file.
  */
 const WITHHELD = "withheld";
+/** AutoPrimeNet sends only the lines that name a program that it knows. */
+const KNOWN_PROGRAM = /"(gimps-node|Prime95|Mlucas|gpuowl|prpll|mfakt[co])"/;
 
 export interface UploadState {
 	/** The lines of the results file that the server has not answered. */
@@ -51,6 +53,18 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 		rejected: new Map(rejected.map((line) => [line, reasons.get(line)!])),
 		proofs: proofs.filter((name) => !(exponentOfProof(name) < lowest)).length,
 	};
+}
+
+/** Counts the unsent results and proofs that a later attempt could deliver. A rejected result needs no proof. */
+export function countDeliverable(folder: string): { readonly results: number; readonly proofs: number } {
+	const { unsent, rejected } = uploadState(folder);
+	const results = unsent.filter((line) => KNOWN_PROGRAM.test(line) && parseResult(line)["exponent"] !== undefined);
+
+	const rejectedTests = [...rejected.keys()].filter((line) => parseResult(line)["proof"] !== undefined);
+	const unneeded = new Set(rejectedTests.map(exponentOfLine));
+	const proofs = proofFiles(folder, ".proof").filter((name) => !unneeded.has(exponentOfProof(name)));
+
+	return { results: results.length, proofs: proofs.length };
 }
 
 /**
@@ -167,8 +181,10 @@ function restoreProofs(folder: string): void {
 	}
 }
 
+/** Like AutoPrimeNet, this skips hidden files, such as the "._" files that macOS writes on a network share. */
 export function proofFiles(folder: string, extension: string): string[] {
-	return attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(extension));
+	const names = attempt(() => readdirSync(join(folder, "proof")), []);
+	return names.filter((name) => name.endsWith(extension) && !name.startsWith("."));
 }
 
 /** The exponent at the start of a proof's file name, such as 9689-3.proof; NaN if there is none. */

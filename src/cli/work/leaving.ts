@@ -4,9 +4,9 @@ import { resolve } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { type Answer, refuse, say } from "../../control/channel.ts";
 import { readMarker, setMarker } from "../../control/markers.ts";
+import { uploadsProofs } from "../../gimps/autoprimenet.ts";
 import type { PrimeNetSession } from "../../gimps/primenet-session.ts";
-import { parseResult } from "../../gimps/result.ts";
-import { uploadState } from "../../gimps/upload-state.ts";
+import { countDeliverable } from "../../gimps/upload-state.ts";
 import type { Workers } from "../../gimps/workers.ts";
 import { keyOf } from "../../gimps/worktodo.ts";
 import { CommandError } from "../../platform/shutdown.ts";
@@ -72,17 +72,15 @@ export async function finishLeaving({ workers, client, dir, dataDir, signal, log
 }
 
 /**
- * Throws CommandError if the folder has a result or proof that the server has not received. The files decide, because
- * AutoPrimeNet exits normally after some errors of the server.
+ * Throws CommandError if the folder has a result or proof that AutoPrimeNet should have sent. The files decide, because
+ * it exits normally after some errors of the server.
  */
 export function requireAllSent(dir: string): void {
-	const { unsent, proofs } = uploadState(dir);
-	// AutoPrimeNet never sends a line that is not a result, such as a comment.
-	const results = unsent.filter((line) => parseResult(line)["exponent"] !== undefined);
+	const { results, proofs } = countDeliverable(dir);
 
 	const missing = [];
-	if (results.length > 0) missing.push(plural(results.length, "result"));
-	if (proofs > 0) missing.push(`${plural(proofs, "proof")} in ${resolve(dir, "proof")}`);
+	if (results > 0) missing.push(plural(results, "result"));
+	if (proofs > 0 && uploadsProofs(dir)) missing.push(`${plural(proofs, "proof")} in ${resolve(dir, "proof")}`);
 	if (missing.length === 0) return;
 
 	throw new CommandError(

@@ -186,6 +186,30 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		expect(existsSync(marker)).toBe(false);
 	});
 
+	const resultOf = (name: string, fields = {}): string =>
+		`${JSON.stringify({ status: "C", exponent: 110_527, program: { name }, ...fields })}\n`;
+	const rejection = (line: string): Record<string, string> => ({
+		"results.json.txt": line,
+		"results_sent.txt": line,
+		"results_rejected.txt": `PrimeNet error 40: not needed\t${line}`,
+		"proof/110527-5.proof": "",
+	});
+
+	it.each([
+		[1, "an unsent result", { "results.json.txt": resultOf("gimps-node") }],
+		[1, "a proof, and rejected factoring of its exponent", rejection(resultOf("gimps-node"))],
+		[0, "the proof of a rejected result", rejection(resultOf("gimps-node", { proof: { power: 5 } }))],
+		[0, "a result that AutoPrimeNet never sends", { "results.json.txt": resultOf("Glucas") }],
+		[0, "proof uploads turned off", { "prime.ini": "[PrimeNet]\nProofUploads = False\n", "proof/110527-5.proof": "" }],
+		[0, "a hidden file among the proofs", { "proof/._110527-5.proof": "" }],
+	])("exits with code %i if the folder is left with %s", async (code, _, files) => {
+		mkdirSync(join(folder, "proof"));
+		writeFileSync(join(folder, "autoprimenet.py"), "# It sends nothing.\n");
+		for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+
+		expect(await start("--exit-when-done"), output).toBe(code);
+	});
+
 	it("gives AutoPrimeNet the real path of its folder", async () => {
 		writeFileSync(join(folder, "autoprimenet.py"), "import sys\nprint(*sys.argv)\n");
 		symlinkSync(folder, join(folder, "link"));
