@@ -7,6 +7,7 @@ import io
 import json
 import os
 import pathlib
+import re
 import sys
 import types
 import weakref
@@ -77,44 +78,71 @@ def import_module(
     level: int = 0,
     real_import: Any = __import__,
 ) -> Any:
-    """Replaces __import__. As in Python, the user's code gets its own queue.py in place of the standard library's.
-    Unlike there, the library and this package keep the standard one, on which they depend."""
+    """Replaces __import__, so that the user's code can import from its own queue.py. The standard library and this
+    package get only the standard module, on which they depend."""
     package = name.partition(".")[0]
-    if level > 0 or folder is None or package not in REPLACEABLE or not is_shadowed(package, globals or {}, folder.path):
+    own_text = read_own(package, globals or {}) if level == 0 and package in REPLACEABLE else None
+    if own_text is None:
         return real_import(name, globals, locals, fromlist, level)
 
-    own = import_own(package, folder.path)
-    # The file may be unrelated, such as an old random.py, so the standard module supplies the names that it lacks.
-    vars(own).setdefault("__getattr__", lambda attribute: getattr(real_import(package), attribute))
-    if name != package and "__path__" not in vars(own):
-        return real_import(name, globals, locals, fromlist, level)
+    try:
+        standard = real_import(name, globals, locals, fromlist, level)
+    except ImportError:
+        own = import_own(package)
+        innermost = real_import(f"{OWN_PACKAGE}.{name}", globals, locals, fromlist, level)
+        return innermost if fromlist else own
 
-    innermost = real_import(f"{OWN_PACKAGE}.{name}", globals, locals, fromlist, level)
-    return innermost if fromlist else own
+    # If our build of the standard library lacks the module, Python has found the user's.
+    return standard if name != package or is_users(vars(standard)) else combine(standard, package, own_text)
 
 
-def import_own(name: str, path: str) -> types.ModuleType:
-    own_modules = sys.modules.setdefault(OWN_PACKAGE, types.ModuleType(OWN_PACKAGE))
-    own_modules.__path__ = [path]
-    return importlib.import_module(f"{OWN_PACKAGE}.{name}")
+def combine(standard: types.ModuleType, name: str, own_text: str) -> types.ModuleType:
+    """Returns the standard module, extended by the user's file of that name, whose classes and functions take
+    precedence. The file may be unrelated, such as an old random.py, so it runs only when one of its names is used."""
+    defined = set(re.findall(r"^(?:class|def) +(\w+)", own_text, re.MULTILINE))
+
+    def find(attribute: str) -> Any:
+        if not hasattr(standard, attribute) and os.path.isfile(os.path.join(folder.path, name, f"{attribute}.py")):
+            return import_own(f"{name}.{attribute}")
+
+        is_own = attribute in defined or (mentions(own_text, attribute) and not hasattr(standard, attribute))
+        return getattr(import_own(name) if is_own else standard, attribute)
+
+    module = types.ModuleType(name)
+    vars(module).update({key: value for key, value in vars(standard).items() if key not in defined}, __getattr__=find)
+    return module
 
 
 def find_in_own_node(main_globals: dict[str, Any], name: str) -> Any:
     """The main file is the module "node", as in the original exercise. A name that it lacks may be in the user's own
     node.py."""
-    if name.startswith("__") or folder is None or not is_shadowed("node", main_globals, folder.path):
+    if not mentions(read_own("node", main_globals) or "", name):
         raise AttributeError(f"module 'node' has no attribute '{name}'")
-    return getattr(import_own("node", folder.path), name)
+    return getattr(import_own("node"), name)
 
 
-def is_shadowed(package: str, importer: dict[str, Any], path: str) -> bool:
-    """Whether the importer is the user's code, and the folder has another file or package with this name."""
+def mentions(text: str, name: str) -> bool:
+    return not name.startswith("__") and name in re.findall(r"\w+", text)
+
+
+def import_own(name: str) -> types.ModuleType:
+    own_modules = sys.modules.setdefault(OWN_PACKAGE, types.ModuleType(OWN_PACKAGE))
+    own_modules.__path__ = [folder.path]
+    return importlib.import_module(f"{OWN_PACKAGE}.{name}")
+
+
+def read_own(package: str, importer: dict[str, Any]) -> str | None:
+    """If the importer is the user's code, returns the text of the folder's other file or package with this name."""
     importer_name = importer.get("__name__")
-    if importer_name == f"{OWN_PACKAGE}.{package}" or not (importer_name == "node" or is_users(importer)):
-        return False
+    if folder is None or importer_name == f"{OWN_PACKAGE}.{package}" or not (importer_name == "node" or is_users(importer)):
+        return None
 
-    paths = [os.path.join(path, f"{package}.py"), os.path.join(path, package, "__init__.py")]
-    return any(os.path.isfile(each) and each != importer.get("__file__") for each in paths)
+    for file in (f"{package}/__init__.py", f"{package}.py"):
+        path = os.path.join(folder.path, file)
+        if os.path.isfile(path) and path != importer.get("__file__"):
+            folder.onImport(file)
+            return pathlib.Path(path).read_text(encoding="utf-8-sig", errors="replace")
+    return None
 
 
 def compile_module(loader, name):

@@ -1,0 +1,2 @@
+def key_of(originator, number):
+    return (originator, number)

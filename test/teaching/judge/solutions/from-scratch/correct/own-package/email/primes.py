@@ -1,0 +1,2 @@
+def is_newer(exponent, largest):
+    return exponent > largest

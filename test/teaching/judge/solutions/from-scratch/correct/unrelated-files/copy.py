@@ -1,0 +1,1 @@
+print "a file for Python 2"

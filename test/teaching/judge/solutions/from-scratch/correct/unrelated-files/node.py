@@ -1,0 +1,3 @@
+import numpy
+
+print(numpy.zeros(3))

@@ -1,0 +1,4 @@
+import random
+
+choice = random.choice(["rock", "paper", "scissors"])
+print(input("Your move: "), "against", choice)
