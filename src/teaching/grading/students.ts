@@ -12,6 +12,7 @@ import {
 	isTestFile,
 	ownerIn,
 	parsePlatformName,
+	plainPath,
 	type Platform,
 	PLATFORMS,
 	versionIn,
@@ -82,13 +83,21 @@ export function findStudents(
 }
 
 /**
- * Like findStudents(), for one of several folders or archives that the lecturer has listed, as with `class/*`. It is
- * one student's work, unless it would count as a group of students inside the class's folder, too.
+ * Like findStudents(), for one of several folders or archives that the lecturer has listed. It may be a student's, as
+ * with `class/*`, or a section's. A student who is merged into another's row gets no grade, so it counts as one
+ * student's only if it has a main solution, and no other solution could be someone else's.
  */
 export function findListedStudents(root: Entry, layout: Layout, hasTemplate: boolean): ReturnType<typeof findStudents> {
 	const named = { ...root, name: baseName(root.path.replace(/\/$/, "")) };
+	const mains = root.children!.filter(isStandardSolution);
+	const parts = importedBy(mains, root.children!);
+	const others = root.children!.filter((entry) => hasWork(entry) && !parts.includes(entry)).map(ownerOf);
+
 	const isGroup =
 		layout !== "auto" ||
+		mains.length === 0 ||
+		new Set(mains.map(({ name }) => plainPath(name))).size < mains.length ||
+		others.some((owner) => owner !== "" && owner !== ownerOf(root)) ||
 		holdsStudents(named, false, hasTemplate) ||
 		labelledIn(root, detectPlatforms(root, layout, hasTemplate)).length > 0;
 	return isGroup ? findStudents(root, layout, hasTemplate) : { students: [studentOf([root])], notes: [] };

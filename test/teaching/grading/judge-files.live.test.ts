@@ -149,6 +149,27 @@ test("a student has one row if the shell lists the class's folders or files", as
 	}
 });
 
+test("every student keeps a row and a name if the lecturer lists the folders of several groups", async () => {
+	const done = solutionOf("js");
+	const students = {
+		"alone/ann.js": "ann",
+		"copies/respond (1).js": "copies",
+		"copies/respond.js": "copies",
+		"late/bob.js": "bob",
+		"late/cy.pdf": "cy",
+		"mixed/di.js": "di",
+		"mixed/respond.js": "mixed",
+		"numbered/submission1/respond.js": "numbered",
+		"numbered/submission2/respond.js": "numbered",
+	};
+	const signed = Object.keys(students).map((name) => [name, name.endsWith(".js") ? `// ${name}\n${done}` : "A report"]);
+	const folder = writeFolder(bed.folder(), Object.fromEntries(signed));
+
+	const { stdout } = await judge("--json", ...readdirSync(folder).map((name) => join(folder, name)));
+	const { files } = JSON.parse(stdout) as { files: { student: string }[] };
+	expect(files.map(({ student }) => student)).toEqual(Object.values(students));
+});
+
 test("a zip is graded in the layout that is given", async () => {
 	const files = { "all/ann/respond.js": solutionOf("js"), "all/ann/old/respond.js": "export default () => [];" };
 	const zip = join(writeFolder(bed.folder(), { "all.zip": await zipOf(files) }), "all.zip");
