@@ -99,7 +99,10 @@ function restoreTexts(parent: ParentNode): void {
 	}
 }
 
-/** Of a text and its stand-in, returns the one that is on the page. Returns any other node itself. */
+/**
+ * Given a text node or its stand-in, returns whichever of the two is on the page now. Any other node is returned
+ * unchanged.
+ */
 function onPage(node: Node): Node {
 	const original = originals.get(node) ?? node;
 	return standIns.get(original) ?? original;
