@@ -10,7 +10,7 @@ const SCORE_COLUMNS = ["finished", "required rules", "bonus rules"];
 
 export function formatResults({ records, finds }: ClassData, separator: string): string {
 	const hasRules = records.some(({ rules }) => rules.length > 0);
-	const rows = records.map(({ id, name, level, next, passed, rules, best, score }) => {
+	const rows = records.map(({ id, name, level, next, passed, rules, best, furthest, score }) => {
 		const times = passed.map((at) => new Date(at * 1_000).toISOString());
 		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== TEST_BROADCAST_EXPONENT);
 		const row = [name, id, level, times.join(" "), next, found.map(({ exponent }) => `2^${exponent} - 1`).join(", ")];
@@ -20,7 +20,7 @@ export function formatResults({ records, finds }: ClassData, separator: string):
 			...(hasRules ? [formatRules(rules)] : []),
 			bestResult,
 			score || "",
-			...(hasRules ? scoreCells(best) : []),
+			...(hasRules ? scoreCells(furthest) : []),
 		];
 	});
 

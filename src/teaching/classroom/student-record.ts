@@ -15,8 +15,10 @@ const RECORD = s.object({
 	next: s.text(),
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
 	rules: s.list(s.boolean()),
-	/** The value of `rules` for the version of the student's code that passed the most required rules. */
+	/** The value of `rules` for the version of the student's code that passed the most rules. */
 	best: s.list(s.boolean()),
+	/** Likewise for the most required rules. Bonus rules only break a tie. */
+	furthest: s.list(s.boolean()),
 	/** The fewest messages per prime with which the student has reached all nodes in the challenge; 0 for none. */
 	score: s.number(),
 	/** When each level was first passed, in Unix seconds, beginning with level 1. */
@@ -33,15 +35,19 @@ export function newRecord(name: string): StudentRecord {
 
 export function parseRecord(raw: unknown): StudentRecord {
 	const record = s.parse(RECORD, raw);
-	// Earlier releases did not store `best`, so fall back to the latest result.
-	return { ...record, best: betterOf(record.best, record.rules) };
+	// Earlier releases did not store `best` or `furthest`, so fall back to the results that they did store.
+	updateBest(record, record.best);
+	updateBest(record, record.rules);
+	return record;
 }
 
-/** Compares two results by their required rules. Bonus rules only break a tie. */
-export function betterOf(best: boolean[], latest: boolean[]): boolean[] {
-	const lead =
-		countRequired(latest) - countRequired(best) || latest.filter(Boolean).length - best.filter(Boolean).length;
-	return best.length === 0 || lead > 0 ? latest : best;
+/** Stores a result as the record's `best` and `furthest`, wherever it is an improvement. */
+export function updateBest(record: StudentRecord, rules: boolean[]): void {
+	const leadOver = (other: boolean[]): number => rules.filter(Boolean).length - other.filter(Boolean).length;
+	if (record.best.length === 0 || leadOver(record.best) > 0) record.best = rules;
+
+	const lead = countRequired(rules) - countRequired(record.furthest) || leadOver(record.furthest);
+	if (record.furthest.length === 0 || lead > 0) record.furthest = rules;
 }
 
 export interface ClassData {

@@ -4,7 +4,7 @@ import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { abilitiesOf } from "./abilities.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
 import type { LinkEvent, StudentMessage } from "./messages.ts";
-import { betterOf, type StudentRecord } from "./student-record.ts";
+import { type StudentRecord, updateBest } from "./student-record.ts";
 
 const MAX_JUDGE_LEVEL = 11;
 const MAX_RULES = 16;
@@ -26,7 +26,7 @@ export function recordResult(record: StudentRecord, { level, next, rules }: Repo
 	record.rules = listOf(rules)
 		.slice(0, MAX_RULES)
 		.map((holds) => holds === true);
-	record.best = betterOf(record.best, record.rules);
+	updateBest(record, record.rules);
 	while (record.passed.length < record.level) record.passed.push(now);
 }
 

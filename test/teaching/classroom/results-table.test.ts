@@ -1,7 +1,8 @@
 // The teacher's table of results, as spreadsheets read it.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { betterOf, newRecord } from "../../../src/teaching/classroom/student-record.ts";
+import { newRecord, parseRecord } from "../../../src/teaching/classroom/student-record.ts";
+import { recordResult } from "../../../src/teaching/classroom/student-reports.ts";
 import { formatResults } from "../../../src/teaching/classroom/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
@@ -12,6 +13,7 @@ test("a table with accents begins with a byte-order mark, and counts the rules o
 			next: "ttl \u2212 1",
 			rules: [true, false, true],
 			best: [true, true, true],
+			furthest: [true, true, true],
 			score: 640,
 		},
 		newRecord("ben"),
@@ -27,8 +29,19 @@ test("a table with accents begins with a byte-order mark, and counts the rules o
 test("a finished student differs from one with as many rules, of which one is the bonus", () => {
 	const without = (missing: number) => Array.from({ length: 9 }, (_, index) => index !== missing);
 	const [unfinished, finished] = [without(3), without(8)];
-	const records = [unfinished, betterOf(unfinished, finished)].map((best) => ({ ...newRecord(""), rules: best, best }));
+	const records = [unfinished, finished].map((rules) => parseRecord({ best: unfinished, rules }));
 	expect(formatResults({ records, finds: [] }, ",")).toMatch(/,no,7 of 8,1\r\n.*,yes,8 of 8,0\r\n$/);
+});
+
+test("the best result has the most rules of any kind, and the last columns have the most required rules", () => {
+	const withHardMode = Array.from({ length: 12 }, (_, index) => index !== 7 && index !== 8);
+	const finished = Array.from({ length: 9 }, (_, index) => index !== 8);
+	const record = newRecord("");
+	for (const rules of [withHardMode, finished, [false]]) recordResult(record, { rules }, 0);
+
+	const records = [record, parseRecord(JSON.parse(JSON.stringify(record)))];
+	const rows = formatResults({ records, finds: [] }, ",").split("\r\n").slice(1, -1);
+	expect(rows).toEqual(records.map(() => ",0,0,,,,0 of 1,10 of 12,,yes,8 of 8,0"));
 });
 
 test("no text of a student starts a formula, whichever separator the spreadsheet expects", async () => {
