@@ -1,35 +1,33 @@
 // An ordinary user with an old Node installs the package, starts a service with a real systemd, and
 // installs the next version while offline.
 import { execFileSync } from "node:child_process";
-import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { join } from "node:path";
+import { hash } from "node:crypto";
+import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { pinnedNodes } from "../../../bin/runtime.js";
 import manifest from "../../../package.json" with { type: "json" };
+import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine.ts";
 
-const NODE = { name: `node-linux-${process.arch}`, version: pinnedNodes()[0].version };
+const NODE = { name: `node-linux-${process.arch}`, version: process.versions.node };
 const REGISTRY = "http://127.0.0.1:4873";
-/** Unpacking Node takes many seconds of CPU time, and the service then needs half a minute to notice and restart. */
-const SLOW = { timeout: 900_000 };
 
-test("a service runs the next version, with the Node that it has fetched", SLOW, async ({ skip, onTestFinished }) => {
+test("a service runs the next version, with the Node that it has fetched", async ({ skip, onTestFinished }) => {
 	const reason = HAS_OLD_NODE ? systemdSkipReason() : "there is no old Node";
 	if (reason !== undefined) skip(reason);
+
 	const machine = new SystemdMachine();
 	onTestFinished(() => machine.close());
 	await machine.boot();
+
 	const files = join(machine.root, "var/tmp");
-	skip(!(await copyNodeFromCache(join(files, "node.tgz"))), "npm's cache has no Node");
-	const versions = { [NODE.version]: { ...NODE, dist: { tarball: `${REGISTRY}/node.tgz` } } };
-	writeFileSync(join(files, NODE.name), JSON.stringify({ name: NODE.name, versions }));
+	const integrity = publishNode(files);
 	for (const path of ["bin/node", "bin/npm", "lib/node_modules/npm"]) {
 		cpSync(join(OLD_NODE, "../..", path), join(files, path), { recursive: true, verbatimSymlinks: true });
 	}
-	for (const version of ["98.0.0", "99.0.0"]) pack(files, version);
+	for (const version of ["98.0.0", "99.0.0"]) pack(files, version, integrity);
 	await machine.run(
 		"root",
 		"chmod -R a+rX /var/tmp; systemd-run --unit=registry python3 -m http.server -b 127.0.0.1 -d /var/tmp 4873",
@@ -48,6 +46,7 @@ test("a service runs the next version, with the Node that it has fetched", SLOW,
 	// Root looks, because each login of the member keeps systemd busy.
 	const eventually = (script: string) =>
 		expect.poll(async () => (await machine.run("root", `cd ~member; ${script}`)).out, { interval: 1_000 });
+
 	await install("98.0.0");
 	expect(await run("echo Test=4253 >worktodo.txt; gimps-node work --nice 0 --service")).toContain("fetching");
 	await eventually("cat results.json.txt").toContain('"version":"98.0.0"');
@@ -61,19 +60,25 @@ test("a service runs the next version, with the Node that it has fetched", SLOW,
 	await eventually("grep 4423 results.json.txt").toContain('"version":"99.0.0"');
 });
 
-/** Copies Node's tarball, or returns false if it is not cached. `npm pack` would spend seconds unpacking it. */
-async function copyNodeFromCache(file: string): Promise<boolean> {
-	const cacache = createRequire(join(OLD_NODE, "../../lib/node_modules/npm/"))("cacache");
-	const cache = join(execFileSync("npm", ["config", "get", "cache"], { encoding: "utf8" }).trim(), "_cacache");
-	const integrity = pinnedNodes()[0].integrity[NODE.name];
-	if (!(await cacache.get.hasContent(cache, integrity))) return false;
+/**
+ * Publishes the running Node in the registry's folder, and returns the package's hash. The package is uncompressed and
+ * has no C++ headers, because unpacking the real one takes minutes on an overloaded machine.
+ */
+function publishNode(folder: string): string {
+	const content = join(temporaryFolder(), "package");
+	mkdirSync(join(content, "bin"), { recursive: true });
+	symlinkSync(process.execPath, join(content, "bin/node"));
+	writeFileSync(join(content, "package.json"), JSON.stringify(NODE));
+	execFileSync("tar", ["chf", join(folder, "node.tgz"), "package"], { cwd: dirname(content) });
 
-	await cacache.get.copy.byDigest(cache, integrity, file);
-	return true;
+	const versions = { [NODE.version]: { ...NODE, dist: { tarball: `${REGISTRY}/node.tgz` } } };
+	writeFileSync(join(folder, NODE.name), JSON.stringify({ name: NODE.name, versions }));
+
+	return `sha512-${hash("sha512", readFileSync(join(folder, "node.tgz")), "base64")}`;
 }
 
 /** Packs this build under another version. `work` needs none of the dependencies, and only a part of the build. */
-function pack(folder: string, version: string): void {
+function pack(folder: string, version: string, nodeIntegrity: string): void {
 	const content = join(folder, "package");
 	for (const name of ["bin", "dist/cli", "dist/engine", "dist/kernels"]) {
 		cpSync(ROOT + name, join(content, name), { recursive: true, filter: (path) => !path.endsWith(".map") });
@@ -81,6 +86,9 @@ function pack(folder: string, version: string): void {
 	for (const file of globSync(`${content}/dist/cli/*.js`)) {
 		writeFileSync(file, readFileSync(file, "utf8").replaceAll(`"${manifest.version}"`, `"${version}"`));
 	}
+
+	const pinned = [{ version: NODE.version, integrity: { [NODE.name]: nodeIntegrity } }];
+	writeFileSync(join(content, "bin/runtimes.json"), JSON.stringify(pinned));
 	writeFileSync(
 		join(content, "package.json"),
 		JSON.stringify({ ...manifest, version, dependencies: {}, optionalDependencies: {} }),
