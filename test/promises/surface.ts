@@ -5,11 +5,13 @@
 import { pathToFileURL } from "node:url";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
+import { WORK_METRICS } from "../../src/cli/work/metrics-file.ts";
 import type { Options } from "../../src/options/reading.ts";
 import { logicalCores } from "../../src/platform/resources.ts";
 import { LOG_LINES } from "../../src/daemon/logging/log-lines.ts";
 import { CLUSTER_COMMANDS, NODE_ENDPOINTS } from "../../src/http/contract.ts";
 import { createNodeMetrics } from "../../src/http/metrics.ts";
+import { NODE_WARNING_KINDS, WORK_WARNING_KINDS } from "../../src/status/warning-kinds.ts";
 import { IDLE, FakeNode } from "../http/fake-node.ts";
 
 interface Option {
@@ -28,7 +30,7 @@ export interface Surface {
 	readonly routes: readonly string[];
 	/** For example "info: listening". */
 	readonly log: readonly string[];
-	/** For example "gimps_node_links gauge", and "gimps_node_keys{standing}" for each label. */
+	/** For example "gimps_node_links gauge", "gimps_node_keys{standing}" for each label, and each kind of warning. */
 	readonly metrics: readonly string[];
 }
 
@@ -107,7 +109,12 @@ export async function surface(): Promise<Surface> {
 		log: Object.values(LOG_LINES)
 			.map(({ level, text: line }) => `${level}: ${line}`)
 			.toSorted(),
-		metrics: metricsIn(text),
+		metrics: [
+			...metricsIn(text),
+			...Object.keys(NODE_WARNING_KINDS).map((kind) => `gimps_node_warnings{kind=${kind}}`),
+			...WORK_METRICS.map(([name, , , label = ""]) => `gimps_work_${name}{${label}}`),
+			...Object.keys(WORK_WARNING_KINDS).map((kind) => `gimps_work_warnings{kind=${kind}}`),
+		],
 	};
 }
 
