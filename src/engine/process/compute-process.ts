@@ -90,8 +90,11 @@ export class ComputeProcess {
 		let hasStarted = false;
 		/** The child's output before it reports "started". If start-up fails, the first error here gives the reason. */
 		const earlyLines: string[] = [];
-		const log = (line: string): void =>
-			hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line);
+		const log = (line: string): void => {
+			if (hasStarted) listener.onReport({ type: "log", line });
+			else earlyLines.push(line);
+		};
+
 		this.send({ type: "start", settings, fences: settings.dataDir === null ? [] : fencesAround(settings.dataDir) });
 		child.on("message", (report: Report) => {
 			hasStarted = true;
