@@ -207,28 +207,36 @@ test("a club's full relay only passes proofs on and says so once, but still fetc
 
 test("a club's relay is not full of a proof that the club has exported, and that it has fetched again", async () => {
 	const events: string[] = [];
-	const exported = new Set<string>();
-	const feed = (input: Input): void => {
-		if (input.type !== "proofs-stored") {
-			inputs.push(input);
-		} else {
-			for (const hash of input.stored.unexported!.intersection(exported)) files.markExported(hash);
-		}
-	};
-	const options = { workers: 0, club: { keyOf: () => undefined }, emit: (name: string) => events.push(name), feed };
-	const files = open({}, 1.5 * CONTENT.length, options);
+	const exported = createHash("sha256")
+		.update(Buffer.from(CONTENT).fill(1, CONTENT.length - 1))
+		.digest("base64url");
+	const files = open({}, 1.5 * CONTENT.length, {
+		workers: 0,
+		club: { keyOf: () => undefined },
+		emit: (name: string) => events.push(name),
+		isExported: (hash: string) => hash === exported,
+	});
 
-	exported.add(
-		createHash("sha256")
-			.update(Buffer.from(CONTENT).fill(1, CONTENT.length - 1))
-			.digest("base64url"),
-	);
 	await receive(files, undefined, 1);
 	await files.list();
 	expect(events).toEqual([]);
 
 	await receive(files, undefined, 2);
 	expect(events).toEqual(["proof-disk-full"]);
+});
+
+test("a member's new proof displaces no last copy if the club has exported the same one", async () => {
+	const events: string[] = [];
+	const files = open({}, 1.5 * CONTENT.length, {
+		club: { keyOf: () => undefined },
+		emit: (name: string) => events.push(name),
+		isExported: (hash: string) => hash === HASH,
+	});
+	const unexported = await addOwnProof(files, Buffer.from(CONTENT).fill(1, CONTENT.length - 1));
+
+	await addOwnProof(files);
+	expect([...stored.hashes]).toEqual([unexported]);
+	expect(events).toEqual([]);
 });
 
 test("a club's relay on a full disk advises more disk space", skipFor(skipReason), async () => {
