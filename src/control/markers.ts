@@ -30,12 +30,15 @@ export function setMarker(
 ): string | undefined {
 	if (hasMarker(folder, marker) === isSet && lines.length === 0 && !isOutOfReach(folder)) return undefined;
 
+	const path = join(folder, marker);
 	try {
 		if (isSet) {
 			makeFolder(folder);
-			writeFileSync(join(folder, marker), lines.map((line) => `${line}\n`).join(""), { flush: true });
+			writeFileSync(path, "");
+			// A full disk may have room only for the empty file, which is enough to set the marker.
+			attempt(() => writeFileSync(path, lines.map((line) => `${line}\n`).join(""), { flush: true }), undefined);
 		} else {
-			rmSync(join(folder, marker), { force: true });
+			rmSync(path, { force: true });
 		}
 		syncFolderSync(folder);
 		return undefined;

@@ -104,3 +104,23 @@ it("a test frees its own residues if another program fills the disk for good", a
 		await disk.close();
 	}
 });
+
+it("a full disk still takes the marker of leave", async ({ skip }) => {
+	skip(obstacle !== undefined, obstacle);
+	const folder = temporaryFolder();
+	const disk = await SmallDisk.open(folder, 1_024);
+	const [nsenter, ...args] = disk.program;
+	const script = `
+		import { hasMarker, setMarker } from ${JSON.stringify(new URL("../../../src/control/markers.ts", import.meta.url).href)};
+		const folder = ${JSON.stringify(folder)};
+		process.stdout.write(JSON.stringify([setMarker(folder, "leaving", true, ["PRP,,60013"]), hasMarker(folder, "leaving")]));
+	`;
+
+	try {
+		disk.fill();
+		const output = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "-e", script]);
+		expect(JSON.parse(String(output))).toEqual([null, true]);
+	} finally {
+		await disk.close();
+	}
+});
