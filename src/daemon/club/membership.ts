@@ -1,5 +1,6 @@
 // A node's membership in a shared search, and the only file of this folder that others import. It tells the others this
 // node's name and status, tracks theirs, takes over their tests, and warns before the only copy of a result is lost.
+import { join } from "node:path";
 import type { Answer } from "../../control/channel.ts";
 import type { NodeConfig } from "../../options/options.ts";
 import type { LinkStatus } from "../../protocol/status.ts";
@@ -10,6 +11,7 @@ import { Club, type ClubDependencies } from "./club.ts";
 import { distantWork } from "./distant-work.ts";
 import { MemberList } from "./member-list.ts";
 import { OwnStatus, type OwnStatusDependencies } from "./own-status.ts";
+import { LinkTimes } from "../peers/link-times.ts";
 import type { PeerMemory } from "../peers/peer-memory.ts";
 import { hasLeft } from "./roster.ts";
 import { SoleCopies, type SoleCopiesDependencies } from "./sole-copies.ts";
@@ -37,6 +39,7 @@ export interface ClubReport {
 export class Membership {
 	readonly #config: NodeConfig;
 	readonly #node: Dependencies;
+	readonly #linkTimes: LinkTimes;
 	readonly #ownStatus: OwnStatus;
 	readonly #club: Club;
 	readonly #members: MemberList;
@@ -53,8 +56,9 @@ export class Membership {
 		this.#config = config;
 		this.#node = node;
 
-		this.#ownStatus = new OwnStatus(config, node);
-		this.#club = new Club(config, node, this.#ownStatus);
+		this.#linkTimes = new LinkTimes(config["network-key"] === null ? null : join(node.folder, "contacts.json"));
+		this.#ownStatus = new OwnStatus(config, node, this.#linkTimes);
+		this.#club = new Club(config, node, this.#ownStatus, this.#linkTimes);
 		this.#members = new MemberList(node.labels, node.recorder.write);
 		this.#countUnreported = unreportedCounter(node.database, node.folder);
 		this.#soleCopies = new SoleCopies(node, this.#countUnreported);
@@ -75,7 +79,7 @@ export class Membership {
 
 	stop(): void {
 		this.#ownStatus.stop();
-		this.#club.linkTimes.save();
+		this.#linkTimes.save();
 		clearInterval(this.#timer);
 	}
 

@@ -34,6 +34,17 @@ export class LinkTimes {
 		return this.#ofThisRun.has(key);
 	}
 
+	/** Whether a member's connection ended after `from` and not after `to`, and has not returned. */
+	hasLostLink(from: number, to: number): boolean {
+		return [...this.#ofThisRun].some(
+			(key) => from < this.get(key) && this.get(key) <= to && !this.#connected.includes(key),
+		);
+	}
+
+	get hasAnyLink(): boolean {
+		return this.#connected.length > 0;
+	}
+
 	/** Call this every few seconds. A link that has closed since the last call counts until now. */
 	update(now: number, connected: readonly string[]): void {
 		for (const key of [...this.#connected, ...connected]) {

@@ -1,6 +1,8 @@
 // What a member says about itself, and how often.
 import { afterEach, expect, it, vi } from "vitest";
 import { OwnStatus, type OwnStatusDependencies } from "../../../src/daemon/club/own-status.ts";
+import { LinkTimes } from "../../../src/daemon/peers/link-times.ts";
+import { unixSeconds } from "../../../src/peer/system-clock.ts";
 import type { NodeConfig } from "../../../src/options/options.ts";
 import type { MemberStatus } from "../../../src/search/member-status.ts";
 
@@ -24,7 +26,9 @@ function start(workers = 1) {
 		isPaused: () => false,
 		feed: ({ status }: { status: MemberStatus }) => published.push(status),
 	};
-	new OwnStatus({ search: "shared", name: "Ann", workers } as NodeConfig, node as OwnStatusDependencies).start("ann");
+	const linkTimes = new LinkTimes(null);
+	const config = { search: "shared", name: "Ann", workers, "network-key": "key" } as NodeConfig;
+	new OwnStatus(config, node as OwnStatusDependencies, linkTimes).start("ann");
 	published.length = 0;
 
 	/** Returns the loads that the member publishes within this time. */
@@ -34,7 +38,7 @@ function start(workers = 1) {
 		vi.advanceTimersByTime(500);
 		return published.splice(0).map(({ load }) => load);
 	};
-	return { ...node, loadsIn };
+	return { ...node, loadsIn, linkTo: (...keys: string[]) => linkTimes.update(unixSeconds(now), keys) };
 }
 
 it.for([0, 1])("a member with %i workers repeats its status daily", (workers) => {
@@ -57,4 +61,26 @@ it("frequent gaps between tests do not fill the journal", () => {
 		return loadsIn(20_000);
 	});
 	expect(loads.flat()).toHaveLength(16);
+});
+
+it.for([
+	["a relay that keeps another link", 0, [["bob"]], 1],
+	["a relay whose link returns", 0, [["bob"], ["bob", "cleo"]], 0],
+	["a relay without any link", 0, [[]], 0],
+	["a worker, which has a lease", 1, [["bob"]], 0],
+] as const)("after losing a link, %s repeats its status as needed", ([, workers, changes, repeats]) => {
+	const { linkTo, loadsIn } = start(workers);
+	linkTo("bob", "cleo");
+	for (const keys of changes) linkTo(...keys);
+
+	expect([20, 20, 600].map((seconds) => loadsIn(1_000 * seconds).length)).toEqual([0, repeats, 0]);
+});
+
+it("frequently lost links do not fill the journal", () => {
+	const { linkTo, loadsIn } = start(0);
+	const loads = Array.from({ length: 40 }, (_, index) => {
+		linkTo("bob", `visitor ${index}`);
+		return loadsIn(40_000);
+	});
+	expect(loads.flat()).toHaveLength(8);
 });
