@@ -12,7 +12,7 @@ afterEach(() => {
 	vi.useRealTimers();
 });
 
-function start(workers = 1) {
+function start(workers = 1, { networkKey = "key", ...overrides } = {}) {
 	vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
 	let now = 0;
 	const published: MemberStatus[] = [];
@@ -25,9 +25,10 @@ function start(workers = 1) {
 		proofs: { isChecking: false },
 		isPaused: () => false,
 		feed: ({ status }: { status: MemberStatus }) => published.push(status),
+		...overrides,
 	};
 	const linkTimes = new LinkTimes(null);
-	const config = { search: "shared", name: "Ann", workers, "network-key": "key" } as NodeConfig;
+	const config = { search: "shared", name: "Ann", workers, "network-key": networkKey } as NodeConfig;
 	new OwnStatus(config, node as OwnStatusDependencies, linkTimes).start("ann");
 	published.length = 0;
 
@@ -74,6 +75,19 @@ it.for([
 	for (const keys of changes) linkTo(...keys);
 
 	expect([20, 20, 600].map((seconds) => loadsIn(1_000 * seconds).length)).toEqual([0, repeats, 0]);
+});
+
+it.for([
+	["a paused worker", 1, { isPaused: () => true }, 1],
+	["a finished worker", 1, { recent: { latest: () => ({}) } }, 1],
+	["a leaving relay", 0, { core: { isLeaving: true } }, 0],
+	["a relay outside a club", 0, { networkKey: null }, 0],
+] as const)("after losing one of two links, %s repeats its status as needed", ([, workers, state, repeats]) => {
+	const { linkTo, loadsIn } = start(workers, state);
+	linkTo("bob", "cleo");
+	linkTo("bob");
+
+	expect(loadsIn(40_000)).toHaveLength(repeats);
 });
 
 it("frequently lost links do not fill the journal", () => {
