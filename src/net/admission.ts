@@ -2,7 +2,7 @@
 // banned hosts and those that connect too often. PendingConnections limits how many connections may be open without
 // having sent anything valid. Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network"
 // (a /24 or a /48), so that changing addresses helps an attacker less.
-import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
+import { isLoopback, networkOf, reachOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
 import { CROWD_CONNECTION_RATE, MAX_RATE_LIMITED_SOURCES, type TransportLimits } from "./limits.ts";
@@ -27,11 +27,12 @@ export class ConnectionGate {
 		if (nowMs < (this.#bans.get(source) ?? 0)) return "banned";
 		this.#bans.delete(source);
 
-		return this.#isWithinRate(source, nowMs, isInRoom) ? undefined : "too many connections a second";
+		const isShared = isInRoom || reachOf(host) === "private";
+		return this.#isWithinRate(source, nowMs, isShared) ? undefined : "too many connections a second";
 	}
 
-	#isWithinRate(source: string, nowMs: number, isInRoom: boolean): boolean {
-		if (!isInRoom && !this.#isPrivate) return this.#strangerBucket(source, nowMs).take(nowMs);
+	#isWithinRate(source: string, nowMs: number, isShared: boolean): boolean {
+		if (!isShared && !this.#isPrivate) return this.#strangerBucket(source, nowMs).take(nowMs);
 		if (this.#isPrivate && !this.#strangerBucket(source, nowMs).hasToken(nowMs)) return false;
 		return this.#bucket(`crowd ${source}`, nowMs, CROWD_CONNECTION_RATE).take(nowMs);
 	}

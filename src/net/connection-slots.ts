@@ -1,8 +1,8 @@
 // The transport has a limited number of slots for inbound links. When another node connects and no slot is free, this
 // file decides which link is closed ("evicted") for it, or refuses it. The aim is that an attacker cannot push out the
 // honest peers. The rules resemble those of Bitcoin Core:
-// - Each source (an IPv4 address or IPv6 /64) and each public network (a /24 or /48) has a limit. The network with the
-//   most links loses one first.
+// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. A private one may exceed it
+//   while slots are free, since it may be a whole LAN or its gateway. The network with the most links loses one first.
 // - A new link has a few seconds to send its first message. Within a network, links that are still "silent" after that
 //   are evicted first.
 // - Some links are protected: the most recently useful, the fastest, and about half of the rest, preferring the oldest
@@ -74,27 +74,32 @@ export class ConnectionSlots {
 		const { linksPerSource, linksPerNetwork } = this.#limits;
 		const newcomer = { source: sourceOf(host), network: networkOf(host) };
 		const all = [...this.#slots.values()];
-		const sameNetwork = all.filter((slot) => slot.network === newcomer.network && !slot.isInRoom);
-		const sameSource = sameNetwork.filter(({ source }) => source === newcomer.source);
+		const counted = all.filter((slot) => !slot.isInRoom);
+		const sameNetwork = counted.filter(({ network }) => network === newcomer.network);
+		const bySource = Map.groupBy(counted, ({ source }) => source);
+		const linksOf = ({ source }: Pick<Slot, "source">): number => bySource.get(source)?.length ?? 0;
+
 		const isLimited = isInRoom !== true && !isExempt(host, this.#limits);
-		if (isLimited && sameSource.length >= linksPerSource) return { refusal: "too many links of one address" };
 		const isOnLan = reachOf(host) === "private";
-		const hasItsShare = isLimited && sameNetwork.length >= linksPerNetwork;
-		const isNetworkFull = hasItsShare && !isOnLan;
+		const hasSourceShare = isLimited && linksOf(newcomer) >= linksPerSource;
+		if (hasSourceShare && !isOnLan) return { refusal: "too many links of one address" };
+
+		const hasNetworkShare = isLimited && sameNetwork.length >= linksPerNetwork;
+		const isNetworkFull = hasNetworkShare && !isOnLan;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
-		// A LAN may exceed `linksPerNetwork` while slots are free. Once they are full, a newcomer from that LAN can only
-		// displace another link from the same LAN.
-		const rivals = hasItsShare ? sameNetwork : all;
+		// A newcomer whose network has its share can only displace another link from that network.
+		const rivals = hasNetworkShare ? sameNetwork : all;
 		// Exempt a peer from the greylist if no other link comes from its network. Otherwise an attacker could lock it out
 		// by getting it evicted once.
 		const isLone = !isOnLan && sameNetwork.length === 0;
-		const mustYield = isVisitor === true || (isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs));
-		const grouping = hasItsShare ? "source" : "network";
-		const candidates = mustYield
-			? evictableForFairness(rivals, newcomer, nowMs)
-			: evictable(rivals, newcomer, grouping, nowMs);
-		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
+		const isDeferred = isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs);
+		const candidates =
+			isVisitor === true || hasSourceShare || isDeferred
+				? evictableForFairness(rivals, newcomer, nowMs)
+				: evictable(rivals, newcomer, hasNetworkShare ? "source" : "network", nowMs);
+		const beyondShare = candidates.filter((slot) => linksOf(slot) > linksPerSource);
+		const newest = (beyondShare.length > 0 ? beyondShare : candidates).toReversed().slice(0, MAX_CANDIDATES);
 		const evicted = newest[Math.floor(Math.random() * newest.length)];
 		if (evicted === undefined) {
 			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : TOO_MANY_LINKS };

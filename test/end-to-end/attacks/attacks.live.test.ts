@@ -92,6 +92,24 @@ const socket = net.connect({ host: "${target}", port: ${PORT} }, () => {
 });
 socket.on("error", () => {}).on("close", () => report({ closed: true })).resume();`;
 
+/** A node that is disconnected three times for garbage, and then 100 correct ones at once, from the same address. */
+const classroom = (target: string): string => `
+const join = (id) => {
+	const socket = net.connect({ host: "${target}", port: ${PORT} }, () => socket.write(message("PING", id)));
+	return socket.on("error", () => {}).resume();
+};
+const offend = (left) => {
+	if (left > 0) {
+		const socket = join(6000).once("data", () => socket.write("oops\\n".repeat(6))).on("close", () => offend(left - 1));
+		return;
+	}
+	for (let id = 6001; id <= 6100; id++) {
+		const socket = join(id).once("data", (data) => report({ welcome: data.includes("PONG") })).on("close", () => report({ welcome: false }));
+		setInterval(() => socket.write(message("PING", id)), 500);
+	}
+};
+offend(3);`;
+
 /** `npm run bench:flood` measures all kinds of floods. */
 const FLOODS = ["PING", "junk", "HAVE"] as const;
 /**
@@ -113,6 +131,15 @@ describe("an attack", skipFor(skipReason), () => {
 		await visits.until("the peer has made all its connections", () => visits.reports.length === 20);
 		expect(visits.reports.filter(({ welcome }) => welcome === true)).toHaveLength(20);
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
+	});
+
+	test.concurrent("by one faulty node behind a private gateway locks out none of the others", async (context) => {
+		const lab = await openLab(context, ["node", "gateway"]);
+		const node = await lab.node("node", ["--stale-after", "60"]);
+		const nodes = lab.program("gateway", classroom("10.77.0.1"));
+		await nodes.until("all nodes have an answer", () => nodes.reports.length >= 100);
+		expect(nodes.reports).toEqual(Array.from({ length: 100 }, () => ({ welcome: true })));
+		await node.logged("link closed", { peer: 6000, reason: "too many faults" });
 	});
 
 	test.concurrent("by an endless stream of connections does not keep out a peer whose first message is late", async (context) => {

@@ -43,9 +43,15 @@ describe("a crowd of phones", skipFor(skipReason), () => {
 		return { server, outcome: JSON.parse(phones.stdout) };
 	}
 
-	test("on one Wi-Fi stays connected, and the faulty one is banned", async () => {
+	test("on one Wi-Fi stays connected, and the faulty one may come back", async () => {
 		const addresses = Array.from({ length: 100 }, (_, index) => `10.77.0.${index + 10}`);
-		const { server, outcome } = await visit(["run"], addresses);
+		const { outcome } = await visit(["run"], addresses);
+		expect(outcome).toEqual({ connected: 100, isLateOneConnected: true });
+	});
+
+	test("from public addresses stays connected, and the faulty one is banned", async () => {
+		const addresses = Array.from({ length: 100 }, (_, index) => `203.0.113.${index + 10}`);
+		const { server, outcome } = await visit(["run", "--remote-room"], addresses);
 		expect(outcome).toEqual({ connected: 100, isLateOneConnected: false });
 		await server.logged("visitor refused", { level: "warn", reason: "banned" });
 	});

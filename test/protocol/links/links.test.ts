@@ -34,6 +34,7 @@ describe("reaching 100 penalty points", () => {
 		["a relay", { isRelayed: true }, false],
 		["the router of a room", { isInRoom: true }, false],
 		["a host of a private network", { isMember: true }, false],
+		["a private address", { host: "172.17.0.1" }, false],
 		["any other host", {}, true],
 	] as const)("behind %s, with two nodes (%j), bans the host: %s", ([, opened, isBanned]) => {
 		const node = new ScriptedNode(PLAIN);
@@ -43,6 +44,13 @@ describe("reaching 100 penalty points", () => {
 		offend(node.connect({ host: HOST, id: eve.id, ...opened }), 1);
 		expect(reasons(node)).toEqual([[3, "too many faults"]]);
 		expect(node.of("ban").length).toEqual(Number(isBanned));
+	});
+
+	it.for(["172.17.0.1", "fd00::1"])("does not ban %s, even if the faulty node is the first from there", (host) => {
+		const node = new ScriptedNode(PLAIN);
+		offend(node.connect({ host }), 5);
+		expect(reasons(node)).toEqual([[1, "too many faults"]]);
+		expect(node.of("ban")).toEqual([]);
 	});
 
 	it("bans a lone visitor in a room", () => {
