@@ -102,7 +102,7 @@ export function replaceText(path: string, text: ByteString, redoLog: string): vo
 	const stats = statSync(target, { throwIfNoEntry: false });
 	const hasHardLinks = stats !== undefined && stats.nlink > 1;
 	try {
-		if (!hasHardLinks) return writeAtomicallySync(target, after, { like: stats });
+		if (!hasHardLinks) return writeAtomicallySync(target, after, { mustKeepOwner: true });
 	} catch (error) {
 		if (stats === undefined || !NOT_REPLACEABLE.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
 	}

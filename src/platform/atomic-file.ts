@@ -1,11 +1,13 @@
 // Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part.
 // The new content goes to a temporary file, which is normally synced to the disk, and then renamed over the old one.
+// The file keeps its mode and, as far as this process may set them, its owner and group.
 //
 // A leftover temporary file is removed, never reused. A suspended process that has lost the folder (write-fence.ts) may
 // still have it open, and process ids repeat across hosts and containers.
-import { chmodSync, chownSync, type Stats } from "node:fs";
+import { chmodSync, chownSync, type Stats, statSync } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
+import { attempt } from "../common/attempt.ts";
 import { isSystemError } from "./file-error.ts";
 import { ensureFolder, open, rename, renameSync, rm, rmSync, writeFileSync } from "./retrying-files.ts";
 import { isUnsyncable, syncFolderSync } from "./fsync.ts";
@@ -34,8 +36,10 @@ export async function writeAtomically(
 	const temporary = `${path}.${process.pid}.tmp`;
 	await rm(temporary, { force: true });
 
-	const file = await open(temporary, "w");
+	const old = statsOfFile(path);
+	const file = await open(temporary, "w", old?.mode);
 	try {
+		if (old !== undefined) copyAccess(old, temporary);
 		for await (const piece of pieces) await file.writeFile(piece);
 		await sync(file);
 	} catch (error) {
@@ -66,21 +70,22 @@ export async function removeAtomically(folder: string): Promise<void> {
 interface SmallFileOptions {
 	/** Whether the file must survive a power cut. */
 	readonly isDurable?: boolean;
+	/** The mode of a file that may hold a secret. Such a file inherits nothing from the one that it replaces. */
 	readonly mode?: number;
-	/** The stats of a file whose permissions and owner the new file should get. */
-	readonly like?: Stats | undefined;
+	/** Whether to fail, rather than take over, if the file belongs to another user. */
+	readonly mustKeepOwner?: boolean;
 }
 
 /** Writes a small file atomically and synchronously. No other process may write the same file. */
 export function writeAtomicallySync(path: string, content: string | Uint8Array, options: SmallFileOptions = {}): void {
-	const { isDurable = true, mode = 0o666, like } = options;
+	const { isDurable = true, mode, mustKeepOwner = false } = options;
+	const old = mode === undefined ? statsOfFile(path) : undefined;
 	const temporary = `${path}.new`;
 	try {
 		rmSync(temporary, { force: true });
-		writeFileSync(temporary, content, { mode: like?.mode ?? mode, flush: isDurable });
-		// Set the mode again, because the umask may have removed permissions.
-		if (like !== undefined) chmodSync(temporary, like.mode);
-		if (like !== undefined && like.uid !== process.getuid?.()) chownSync(temporary, like.uid, like.gid);
+		writeFileSync(temporary, content, { mode: mode ?? old?.mode, flush: isDurable });
+		if (old !== undefined) copyAccess(old, temporary);
+		if (old !== undefined && mustKeepOwner && old.uid !== process.getuid?.()) chownSync(temporary, old.uid, old.gid);
 		renameSync(temporary, path);
 	} catch (error) {
 		rmSync(temporary, { force: true });
@@ -88,6 +93,17 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 	}
 
 	if (isDurable) syncFolderSync(dirname(path));
+}
+
+function statsOfFile(path: string): Stats | undefined {
+	const stats = attempt(() => statSync(path), undefined);
+	return stats?.isFile() === true ? stats : undefined;
+}
+
+/** Failures are ignored, because some file systems have no modes or owners. Only root may give a file away. */
+function copyAccess({ mode, uid, gid }: Stats, path: string): void {
+	attempt(() => chmodSync(path, mode), undefined);
+	attempt(() => chownSync(path, process.getuid?.() === 0 ? uid : -1, gid), undefined);
 }
 
 /**

@@ -1,11 +1,26 @@
 // A process that was suspended during a write still has its temporary file open when it wakes up. By
 // then another host may hold the folder, and in a container its process often has the same id.
-import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
+import {
+	chmodSync,
+	chownSync,
+	statSync,
+	closeSync,
+	mkdtempSync,
+	openSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	writeFileSync,
+	writeSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { writeAtomically, writeAtomicallySync } from "../../src/platform/atomic-file.ts";
+import { skipFor } from "../helpers/skip.ts";
 import { addFence, removeFence } from "../../src/platform/write-fence.ts";
+
+const ON_POSIX = skipFor(process.platform === "win32" ? "Windows has no file modes" : undefined);
 
 function leasedFolder() {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-test-"));
@@ -32,6 +47,22 @@ describe.each([
 		expect(readFileSync(path, "utf8")).toBe("the current state");
 	});
 
+	it.for([0o600, 0o640, 0o666, 0o755])("keeps the mode %i of the file that it replaces", ON_POSIX, async (mode) => {
+		const { path } = leasedFolder();
+		writeFileSync(path, "old");
+		chmodSync(path, mode);
+		await write(path, "new");
+		expect(statSync(path).mode & 0o777).toBe(mode);
+	});
+
+	it("keeps the owner and the group", skipFor(process.getuid?.() === 0 ? undefined : "needs root"), async () => {
+		const { path } = leasedFolder();
+		writeFileSync(path, "old");
+		chownSync(path, 61_000, 61_001);
+		await write(path, "new");
+		expect(statSync(path)).toMatchObject({ uid: 61_000, gid: 61_001 });
+	});
+
 	it("creates not even a temporary file in a folder that is lost", async () => {
 		const { folder, path, loseLease } = leasedFolder();
 		loseLease();
@@ -50,4 +81,12 @@ it("a write that is under way when the folder is lost leaves the new holder's fi
 	}
 	await expect(writeAtomically(path, pieces(), `${path}.previous`)).rejects.toThrow("no longer belongs");
 	expect(readFileSync(path, "utf8")).toBe("the current state");
+});
+
+it("a secret is private, even if it replaces a public file", ON_POSIX, () => {
+	const { path } = leasedFolder();
+	writeFileSync(path, "old");
+	chmodSync(path, 0o666);
+	writeAtomicallySync(path, "secret", { mode: 0o600 });
+	expect(statSync(path).mode & 0o777).toBe(0o600);
 });
