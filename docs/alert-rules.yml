@@ -1,5 +1,5 @@
 # Prometheus alert rules for gimps-node. Add this file to `rule_files` in prometheus.yml.
-# A pause, a restart of a few minutes and a long test raise no alert.
+# A pause, a restart of a few minutes, a long test and a wrong clock raise no alert.
 groups:
   - name: gimps-node
     rules:
@@ -41,15 +41,32 @@ groups:
         annotations:
           summary: "{{ $labels.name }} has a lasting warning ({{ $labels.kind }}). `gimps-node status` explains it."
 
-  # These rules read the file of `gimps-node work --metrics`. Delete that file when you retire a work folder.
+  # These rules read the file of `gimps-node work --metrics`, which must be scraped at least once a minute.
+  # A killed process leaves its file behind, so `work` counts as running only while the time in the file changes.
   - name: gimps-work
     rules:
+      # To retire a work folder, delete its file and silence this alert for a day.
       - alert: GimpsWorkDown
-        expr: time() - gimps_work_status_time_seconds > 120
-        for: 4m
+        expr: >-
+          last_over_time(gimps_work_running[1d])
+          unless (gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0)
+        for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The work in {{ $labels.folder }} has stopped, or cannot write its metrics."
+          summary: "The work in {{ $labels.folder }} has stopped, or its metrics do not arrive."
+
+      # Very short assignments can all be computed between two writes of the file.
+      - alert: GimpsWorkIdle
+        expr: >-
+          gimps_work_computing == 0
+          and gimps_work_paused == 0
+          and gimps_work_waiting_for_disk == 0
+          and changes(gimps_work_results_total[2m]) == 0
+          and gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "The work in {{ $labels.folder }} has nothing to compute. `gimps-node status` shows why."
 
       - alert: GimpsWorkCannotStore
         expr: >-
@@ -73,7 +90,7 @@ groups:
               unless ignoring (worker) max_over_time(gimps_work_paused[30m]) == 1
             )
           )
-          and on (instance, folder) time() - gimps_work_status_time_seconds <= 120
+          and on (instance, folder) (gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0)
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -57,6 +57,11 @@ export class WorkQueue {
 		return Array.from(this.#blocked, ([assignment, reason]) => ({ line: this.#worktodo.lineOf(assignment), reason }));
 	}
 
+	/** The lines that `gimps-node status` lists as set aside. */
+	get setAside(): UnusableLine[] {
+		return this.#worktodo.setAside(this.blocked);
+	}
+
 	/** All assignments that cannot be done. */
 	get unusable(): UnusableLine[] {
 		return [...this.#worktodo.refused.filter(({ isWork }) => isWork), ...this.blocked];

@@ -94,6 +94,10 @@ export class Workers {
 		return this.#lines.blocked;
 	}
 
+	get setAside(): UnusableLine[] {
+		return this.#lines.setAside;
+	}
+
 	/** A warning for each job that continues although its line was deleted. */
 	get warnings(): string[] {
 		return [...this.#jobsByWorker.values()]

@@ -121,6 +121,20 @@ export class Worktodo {
 		return lines.toSorted((a, b) => a.offset - b.offset).flatMap(({ assignment }) => assignment ?? []);
 	}
 
+	/** The lines that were refused or cancelled by the server, and those among `blocked` that are still listed. */
+	setAside(blocked: readonly UnusableLine[]): UnusableLine[] {
+		// Look up each number in those lines as an exponent, because `work` cannot scan a long list every few seconds.
+		const numbers = [...blocked, ...this.dropped].flatMap(({ line }) => line.match(/\d+/g) ?? []).map(Number);
+		const listed = new Set(this.forExponents(new Set(numbers)).map((assignment) => this.lineOf(assignment)));
+		const withoutId = (line: string): string => line.replace(/=\s*([0-9a-f]{32}|N\/A),/i, "=");
+		const continued = new Set(Array.from(listed, withoutId));
+		return [
+			...this.refused,
+			...blocked.filter(({ line }) => listed.has(line)),
+			...this.dropped.filter(({ line }) => !continued.has(withoutId(line))),
+		].map(({ line, reason }) => ({ line, reason }));
+	}
+
 	/** Whether any line except a comment is about this exponent, even a refused line. */
 	mentions(exponent: number): boolean {
 		return this.linesAbout(exponent).length > 0;

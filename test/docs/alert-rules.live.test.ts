@@ -31,12 +31,22 @@ const CLOCK = "gimps_work_status_time_seconds";
 const PROGRESS = "gimps_work_stage_progress_ratio";
 /** A healthy test of three months. */
 const HEALTHY: Changes = { [CLOCK]: (minute) => 60 * minute, [PROGRESS]: (minute) => minute / 130_000 };
+const IDLE: Changes = { gimps_work_computing: from(0), [PROGRESS]: from(null) };
 
 const CASES: [name: string, changes: Changes, alert?: string][] = [
 	["a long test", {}],
-	["a pause", { gimps_node_paused: from(1), gimps_work_paused: from(1), [PROGRESS]: from(0.5) }],
+	[
+		"a pause",
+		{ gimps_node_paused: from(1), gimps_work_paused: from(1), [PROGRESS]: from(0.5), gimps_work_computing: from(0) },
+	],
 	["a slow resume", { gimps_work_paused: during(29, 1), [PROGRESS]: during(33, 0.5) }],
-	["an idle folder", { gimps_work_computing: from(0), [PROGRESS]: from(null) }],
+	["a wait for new work", { gimps_work_computing: during(55, 0), [PROGRESS]: during(55, null) }],
+	["very short assignments", { ...IDLE, gimps_work_results_total: (minute) => 50 * minute }],
+	["a slow clock", { [CLOCK]: (minute) => 60 * minute - 300 }],
+	["a fast clock", { [CLOCK]: (minute) => 60 * minute + 86_400 }],
+	["a clock that is set back", { [CLOCK]: (minute) => 60 * minute - (minute < ONSET ? 0 : 3_600) }],
+	["a reboot", { up: during(3, 0), gimps_: during(3, null) }],
+	["a clean restart of work", { gimps_work_running: during(3, 0), [CLOCK]: during(3, 60 * ONSET) }],
 	["a restart", { up: during(3, 0), gimps_node: during(3, null), [CLOCK]: during(3, 60 * ONSET) }],
 	["a short isolation", { [nodeWarning("no_peers")]: during(3, 1) }],
 	["a short warning", { [nodeWarning("unstable_link")]: during(20, 1) }],
@@ -48,7 +58,17 @@ const CASES: [name: string, changes: Changes, alert?: string][] = [
 	["a node's hung process", { [nodeWarning("hung")]: from(1) }, "GimpsNodeNoProgress"],
 	["a full relay", { [nodeWarning("proof_disk_full")]: from(1) }, "GimpsNodeWarning"],
 	["killed work", { [CLOCK]: from(60 * ONSET), [PROGRESS]: from(0.5) }, "GimpsWorkDown"],
-	["work's full disk", { gimps_work_waiting_for_disk: from(1) }, "GimpsWorkCannotStore"],
+	["killed idle work", { ...IDLE, [CLOCK]: from(60 * ONSET) }, "GimpsWorkDown"],
+	["killed work with a fast clock", { [CLOCK]: from(86_400), [PROGRESS]: from(0.5) }, "GimpsWorkDown"],
+	["work whose machine is off", { gimps_work: from(null) }, "GimpsWorkDown"],
+	["work that fails at every restart", { ...IDLE, gimps_work_running: from(0) }, "GimpsWorkDown"],
+	["idle work", IDLE, "GimpsWorkIdle"],
+	[
+		"stalled work with a slow clock",
+		{ [CLOCK]: (minute) => 60 * minute - 300, [PROGRESS]: from(0.5) },
+		"GimpsWorkNoProgress",
+	],
+	["work's full disk", { ...IDLE, gimps_work_waiting_for_disk: from(1) }, "GimpsWorkCannotStore"],
 	["work's unwritable status", { [workWarning("status_unwritable")]: from(1) }, "GimpsWorkCannotStore"],
 	["stalled work", { [PROGRESS]: from(0.5) }, "GimpsWorkNoProgress"],
 	["work's hung process", { [workWarning("hung")]: from(1) }, "GimpsWorkNoProgress"],
@@ -61,12 +81,16 @@ const skipReason = promtool(["--version"]).status === 0 ? undefined : "there is 
 describe("the alert rules", skipFor(skipReason), () => {
 	const bed = new TestBed();
 	const metrics = { node: "", work: "" };
+	let setAside: unknown[] = [];
 	afterAll(() => bed.close());
 
 	beforeAll(async () => {
 		const dir = bed.folder();
 		const file = join(bed.folder(), "gimps.prom");
-		writeFileSync(join(dir, "worktodo.txt"), "Test=1257787\n");
+		writeFileSync(
+			join(dir, "worktodo.txt"),
+			"Test=1257787\nECM2=1,2,1277,-1,50000,5000000,10\n; dropped by the server (expired): Test=N/A,1257827\n",
+		);
 		bed.run(["work", "--dir", dir, "--metrics", file, "--throttle", "10"]);
 
 		const node = await bed.node();
@@ -75,7 +99,20 @@ describe("the alert rules", skipFor(skipReason), () => {
 			"work reports its progress",
 			() => existsSync(file) && (metrics.work = readFileSync(file, "utf8")).includes(`${PROGRESS}{`),
 		);
+		const status = bed.run(["status", "--dir", dir, "--json"]);
+		await status.ended;
+		setAside = JSON.parse(status.stdout).setAside;
 		await bed.close();
+	});
+
+	test("read as many lines set aside as status lists", () => {
+		expect(setAside).toHaveLength(2);
+		expect(metrics.work).toMatch(/^gimps_work_set_aside\{.*\} 2$/m);
+	});
+
+	test("and Grafana's dashboard name only metrics that exist", () => {
+		const text = [RULES, `${ROOT}docs/grafana-dashboard.json`].map((file) => readFileSync(file, "utf8")).join("");
+		for (const name of text.match(/gimps_work_\w+/g)!) expect(metrics.work).toContain(`# TYPE ${name} `);
 	});
 
 	test("read metrics in which every kind of warning and every known label starts at 0", () => {

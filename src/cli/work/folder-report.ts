@@ -18,7 +18,7 @@ import { savedProgress } from "../../gimps/saved-progress.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
 import { UNCONFIRMED_FILE } from "../../gimps/work-folder.ts";
-import { type UnusableLine, Worktodo } from "../../gimps/worktodo.ts";
+import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
@@ -72,19 +72,6 @@ function isReadable(status: unknown): status is WorkStatus {
 			.map(fieldsOf)
 			.every(({ line, reason }) => isText(line) && isText(reason))
 	);
-}
-
-/** The worktodo.txt lines that were refused, have failed, are waiting, or were cancelled by the server. */
-function setAsideLines(worktodo: Worktodo, status: WorkStatus | undefined): UnusableLine[] {
-	const listed = new Set(Array.from(worktodo, (assignment) => worktodo.lineOf(assignment)));
-	const withoutId = (line: string): string => line.replace(/=\s*([0-9a-f]{32}|N\/A),/i, "=");
-	const continued = new Set(Array.from(listed, withoutId));
-	return [
-		...worktodo.refused,
-		// Status files of earlier versions lack `setAside`.
-		...(status?.setAside ?? []).filter(({ line }) => listed.has(line)),
-		...worktodo.dropped.filter(({ line }) => !continued.has(withoutId(line))),
-	].map(({ line, reason }) => ({ line, reason }));
 }
 
 /**
@@ -142,7 +129,8 @@ export async function workReport(
 		lines: worktodo.size,
 		held: status?.held ?? null,
 		leftovers: findLeftovers(folder, isNeeded),
-		setAside: setAsideLines(worktodo, status ?? lastStatus(folder)),
+		// Status files of earlier versions lack `setAside`.
+		setAside: worktodo.setAside((status ?? lastStatus(folder))?.setAside ?? []),
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
 		primes: [...new Set(primeResults.filter(reportsMersennePrime).map(({ exponent }) => String(exponent)))],

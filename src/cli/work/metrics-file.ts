@@ -6,6 +6,7 @@ import type { WorkStatus } from "./status-file.ts";
 
 type Value = number | Readonly<Record<string, number>>;
 
+/** The help texts must not change, because node_exporter reports an error if two files differ in them. */
 export const WORK_METRICS: readonly [
 	name: string,
 	help: string,

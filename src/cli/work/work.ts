@@ -254,7 +254,7 @@ async function work(
 	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
 	const writeStatus = startStatusFile({
 		files,
-		writeMetrics: (status) => writeMetrics(config.metrics, status, dir),
+		writeMetrics: (status) => writeMetrics(config.metrics, { ...status, setAside: workers.setAside }, dir),
 		timing: scaleTiming(STATUS_TIMING, config.timerScale),
 		workers: config.workers,
 		progress,
