@@ -13,6 +13,8 @@ const POWER_LINE_STATUS =
 	"Add-Type -A System.Windows.Forms; [Windows.Forms.SystemInformation]::PowerStatus.PowerLineStatus";
 /** The shortest interval over which the load is measured, since CPU times are too coarse for shorter ones. */
 const MIN_LOAD_INTERVAL_MS = 1_000;
+/** Daylight saving time begins and ends only at multiples of this time. */
+const ZONE_PERIOD_MS = 15 * 60_000;
 
 /** Interpreters, whose first argument names the script that the user started. */
 const INTERPRETER = /^((ba|da|z|k)?sh|python[\d.]*|perl|ruby|node|php|lua[\d.]*|mono|wine(64)?)$/;
@@ -32,16 +34,37 @@ export function machineProbes({ platform = process.platform, processors = cpus, 
 	};
 }
 
-/**
- * Returns the weekday (0 is Monday) and a time such as "14:05 CEST". Prefers `date`, because Node treats POSIX time
- * zones such as CET-1CEST,M3.5.0,M10.5.0/3 as UTC.
- */
+/** Returns the weekday (0 is Monday) and a time such as "14:05 CEST". */
 function localTime(): { readonly weekday: number; readonly time: string } {
-	const output = process.platform === "win32" ? "" : outputOf("date", "+%u %H:%M %Z").trim();
+	const output = systemDate("+%u %H:%M %Z");
 	if (output !== "") return { weekday: Number(output[0]) - 1, time: output.slice(2) };
 	const now = new Date();
 	const time = now.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
 	return { weekday: (now.getDay() + 6) % 7, time };
+}
+
+/** How far the system's local time is ahead of Node's, and the ZONE_PERIOD_MS in which that was measured. */
+const zoneError = { period: NaN, ms: 0 };
+
+/** Returns a Date, for display only, that shows the Unix time `atMs` in the same time zone as localTime(). */
+export function localDate(atMs: number): Date {
+	const period = Math.floor(Date.now() / ZONE_PERIOD_MS);
+	if (period !== zoneError.period) {
+		const offset = systemDate("+%z");
+		const aheadOfUtcMs = -Date.parse(`1970-01-01T00:00${offset}`);
+		zoneError.period = period;
+		zoneError.ms = /^[+-]\d{4}$/.test(offset) ? aheadOfUtcMs + 60_000 * new Date().getTimezoneOffset() : 0;
+	}
+
+	return new Date(atMs + zoneError.ms);
+}
+
+/**
+ * Runs `date`, or returns "" if there is none. Node's own time zone can be wrong: it ignores a file that is mounted
+ * over /etc/localtime, and treats POSIX time zones such as CET-1CEST,M3.5.0,M10.5.0/3 as UTC.
+ */
+function systemDate(format: string): string {
+	return process.platform === "win32" ? "" : outputOf("date", format).trim();
 }
 
 /**

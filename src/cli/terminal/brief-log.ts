@@ -12,6 +12,7 @@ import {
 	primeSentence,
 	type Sentence,
 } from "./brief-sentences.ts";
+import { localDate } from "../../platform/machine-probes.ts";
 import { learnLabel, type LogRecord, parseRecord, timeOfDay } from "./log-sentences.ts";
 import type { Paint } from "./style.ts";
 import { stringWidth, wrap } from "./text-width.ts";
@@ -177,7 +178,7 @@ export class BriefLog {
 	#write({ node, time }: LogRecord, { tone, texts }: Sentence): void {
 		const paint = this.#paint;
 		const at = Date.parse(time);
-		const day = new Date(at).toDateString();
+		const day = localDate(at).toDateString();
 		if (day !== this.#day) this.#terminal.write(`${paint.dim(day)}\n`);
 		this.#day = day;
 

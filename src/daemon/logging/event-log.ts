@@ -3,7 +3,7 @@
 // every event.
 import type { BaseLogger } from "pino";
 import type { EventBus, EventName } from "./events.ts";
-import { LOG_LINES } from "./log-lines.ts";
+import { levelOf, LOG_LINES } from "./log-lines.ts";
 import { labelFields, LogNames } from "./log-names.ts";
 
 /**
@@ -53,7 +53,8 @@ export function logEvents(
 	events.subscribe((name, fields) => {
 		// A reset, which no peer can cause, makes the node connect to all its peers again.
 		closeWindows(name === "reset" ? 0 : undefined);
-		const { level, text, isRateLimited } = LOG_LINES[name];
+		const { text, isRateLimited } = LOG_LINES[name];
+		const level = levelOf(name, fields);
 		const nameFields = names.fieldsFor(name, fields);
 		const lines = isRateLimited ? countLine(name) : 0;
 		// A timer reports the suppressed lines, because a quiet node may have no further event for minutes.

@@ -52,7 +52,7 @@ it.for<[string, object[], string[]]>([
 	],
 	[
 		"the machine that --peers names",
-		[{ msg: "own id met", level: "warn", address: "lab1:5001", hint: SELF.hint }],
+		[{ msg: "own id met", level: "info", address: "lab1:5001", hint: SELF.hint }],
 		["lab1:5001 is this node, so the others will connect to it"],
 	],
 	["an unknown finder", [{ ...confirmed, finder: null }, PAUSE], ["confirmed 2^7 - 1"]],

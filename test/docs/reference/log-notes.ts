@@ -21,8 +21,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"first-fault":
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
 	banned: "the host violated the protocol too often",
-	"own-id-met":
-		"an address in `--peers` leads to the node itself, or it connected to another node with the same id; `hint` says which",
+	"own-id-met": "the node connected to another node with the same id, or (at level `info`) to itself through `--peers`",
 	"duplicate-id": "two nodes with the id `peer` connect to the same third node, which accepts only the first",
 	"peers-remembered":
 		"the [addresses from earlier runs](../running/networks.md#remembered-peers) that the node may dial",

@@ -72,6 +72,7 @@ test.concurrent("five hosts share a search, and stay connected without the first
 	const nodes = await Promise.all(HOSTS.map((host) => start(host, line)));
 	const states = HOSTS.map(stateReader);
 	for (const node of nodes) await node.logged("range settled");
+	expect(nodes[0]!.log.filter(({ msg, level }) => msg === "own id met" && level !== "info")).toEqual([]);
 	for (const state of states) await expect.poll(state).toMatchObject({ biggest_prime: 9_941, links: { length: 4 } });
 	await expect.poll(async () => (await states[0]!()).search.journals).toBeGreaterThan(1);
 
