@@ -65,11 +65,22 @@ describe("the image", () => {
 		["node /usr/local/bin/gimps-node work --dir /data", "healthy"],
 		["/sbin/docker-init -- gimps-node dht", "healthy"],
 		["node /usr/local/bin/gimps-node class --name Ada --join lab1:7200", "healthy"],
+		["gimps-node --dir . work", "healthy"],
+		["gimps-node --primenet --user=me --hours mon-fri_18-8 --pause-on-battery work", "healthy"],
+		["gimps-node --json test 61", "healthy"],
+		["gimps-node --join lab1:7200 class", "healthy"],
+		["sh -c gimps-node_work_--dir_.", "healthy"],
+		["gimps-node --name work", "asked"],
+		["gimps-node --lan --name work", "asked"],
+		["gimps-node --name my_work --on-prime echo_test_passed", "asked"],
+		["gimps-node --join class", "asked"],
 		["node /usr/local/bin/gimps-node class", "asked"],
 		["node /usr/local/bin/gimps-node run --name work", "asked"],
 		["node /usr/local/bin/gimps-node", "asked"],
 	])("with the command %s is %s", async (command, health) => {
-		const first = spawn("cat", { argv0: command });
+		// An underscore stands for a space within an argument.
+		const words = command.split(" ").map((word) => word.replaceAll("_", " "));
+		const first = spawn("bash", ["-c", "read -r", ...words]);
 		const env = { ...process.env, GIMPS_NODE_HTTP: String(await freePorts()) };
 		const { status, stderr } = spawnSync("bash", [`${ROOT}bin/healthcheck.sh`, String(first.pid)], {
 			env,
