@@ -1,5 +1,5 @@
 // --service and remove-service with a real systemd, and all commands of docs/hunting/club.md.
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../helpers/daemon-process.ts";
@@ -233,4 +233,27 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 	await eventually("cat /home/member/prpll/events").toBe(`saved ${CARD_EXPONENT}\nresumed ${CARD_EXPONENT}\n`);
 	await eventually(MEMBER_LOG).toContain("has been upgraded");
 	expect(await outputOf("root", "cat /disk/data/node-5001/identity.pem")).toBe(key);
+});
+
+test("the example units run on a machine that has no /var/lib/gimps yet", async () => {
+	const install = async (name: string): Promise<void> => {
+		const unit = readFileSync(`${ROOT}docs/services/${name}.service`, "utf8")
+			.replace("User=gimps", "User=member")
+			.replace("/usr/bin/node /opt/gimps-node", "/opt/bin/node /opt/program")
+			.replace("lab1:", "127.0.0.1:")
+			.replace("--workers all", "--workers 1 --to 200");
+		writeFileSync(join(machine.root, `etc/systemd/system/${name}.service`), unit);
+		await outputOf("root", `systemctl daemon-reload; systemctl start ${name}`);
+	};
+
+	await install("gimps-work");
+	await outputOf("member", "cd /var/lib/gimps; echo Test=86243,99,1 >worktodo.add; gimps-node key club.key");
+	await install("gimps-dht");
+	await install("gimps-node");
+
+	await eventually("cat /var/lib/gimps/results.json.txt || true").toMatch(/"status": ?"P"/);
+	await eventually("journalctl --output=cat --unit=gimps-node").toMatch(
+		/"table reached"[^]*"range settled"|"range settled"[^]*"table reached"/,
+	);
+	expect(await outputOf("member", "gimps-node pause --dir /var/lib/gimps")).toContain("paused");
 });
