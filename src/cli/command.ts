@@ -10,10 +10,14 @@ import { shellWord } from "../common/shell-word.ts";
 export interface Command {
 	readonly addTo: (yargs: Argv, timerScale?: number) => Argv;
 	readonly options: Options;
+	readonly completions: Completions;
 	/** What the command does, for the list in the help. */
 	readonly summary: string;
 	readonly examples: readonly Example[];
 }
+
+/** What Tab offers after each option that a `builder` adds and that takes a value. An empty list offers files. */
+type Completions = Readonly<Record<string, readonly string[]>>;
 
 /** A command line, in which $0 stands for gimps-node, and what it does. */
 type Example = [line: string, meaning: string];
@@ -24,6 +28,7 @@ const EXAMPLES_IN_HELP = 2;
 interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
 	/** Adds positional arguments, and options that exist only on the command line. */
 	readonly builder?: (yargs: Argv) => Argv<Args>;
+	readonly completions?: Completions;
 	/** Example command lines, most useful first. */
 	readonly examples?: readonly Example[];
 	/** Runs the command. `config` holds the parsed and validated options, and `argv` the raw arguments from yargs. */
@@ -36,7 +41,7 @@ export function defineCommand<Table extends Options, Args = object>(
 	options: Table,
 	definition: Definition<Table, Args>,
 ): Command {
-	const { builder = (yargs) => yargs as Argv<Args>, handler, examples = [], ...help } = definition;
+	const { builder = (yargs) => yargs as Argv<Args>, handler, examples = [], completions = {}, ...help } = definition;
 	const [usage = ""] = [help.command].flat();
 	const [name = ""] = usage.split(" ");
 	const build = (yargs: Argv): Argv<Args> =>
@@ -54,7 +59,7 @@ export function defineCommand<Table extends Options, Args = object>(
 			handler({ ...readConfig(options, argv, process.env, {}, warn), timerScale }, argv);
 		return yargs.command({ ...help, builder: build, handler: run });
 	};
-	return { addTo, options, summary: help.describe || "", examples };
+	return { addTo, options, completions, summary: help.describe || "", examples };
 }
 
 function warn(line: string): void {

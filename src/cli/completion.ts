@@ -9,7 +9,9 @@ export const FISH_SCRIPT = `###-begin-gimps-node-completions-###
 function __gimps_node_complete
     set -l word (commandline -ct)
     gimps-node --get-yargs-completions (commandline -opc) "$word" | string match -r '.+'
-    or __fish_complete_path "$word"
+    and return
+    set -l option (string match -r -- '^--[^=]+=' "$word")
+    __fish_complete_path (string replace -r -- '^--[^=]+=' '' "$word") | string replace -r -- '^' "$option"
 end
 complete -f -c gimps-node -a '(__gimps_node_complete)'
 ###-end-gimps-node-completions-###
@@ -39,7 +41,10 @@ export async function valueChoices(words: readonly string[]): Promise<readonly s
 	const [command] = await loadCommands(words.find((word) => COMMAND_NAMES.includes(word)) ?? "run");
 	// Bash splits --name=value into three words.
 	const previous = words.slice(0, -1).findLast((word) => word !== "=") ?? "";
-	const [, option] = Object.entries(command!.options).find(([name]) => previous === `--${name}`) ?? [];
-	if (option === undefined || option.isFlag || words.at(-1)!.startsWith("-")) return null;
-	return (option.read as { readonly choices?: readonly string[] }).choices ?? [];
+	if (!previous.startsWith("--") || words.at(-1)!.startsWith("-")) return null;
+
+	const name = previous.slice(2);
+	const option = new Map(Object.entries(command!.options)).get(name);
+	if (option === undefined) return new Map(Object.entries(command!.completions)).get(name) ?? null;
+	return option.isFlag ? null : ((option.read as { readonly choices?: readonly string[] }).choices ?? []);
 }

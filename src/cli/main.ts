@@ -104,6 +104,8 @@ try {
 	const isUsageError = error instanceof UsageError || error.name === "YError";
 	const isFileError = "syscall" in error && "path" in error;
 	if (!(isUsageError || isFileError || error instanceof UserError)) throw error;
+	// An unfinished command line is often invalid, and a message would garble the shell's prompt.
+	if (isCompleting) process.exit();
 
 	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)

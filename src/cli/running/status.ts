@@ -55,6 +55,7 @@ const STATUS_OPTIONS = optionGroup("Status:", {
 export const statusCommand = defineCommand(STATUS_OPTIONS, {
 	command: "status [address]",
 	describe: "Show the state of a running node",
+	completions: { dir: [] },
 	builder: (yargs) =>
 		yargs
 			.positional("address", {

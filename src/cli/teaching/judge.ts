@@ -86,6 +86,7 @@ function parseCheck(text: string): CheckId {
 export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	command: "judge [files..]",
 	describe: "Grade respond files, or test a complete node against the protocol",
+	completions: { feedback: [], template: [], hints: ["1", "2", "3"], layout: Object.keys(LAYOUTS) },
 	builder: (yargs) =>
 		yargs
 			.positional("files", {

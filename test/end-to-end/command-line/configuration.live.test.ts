@@ -170,10 +170,18 @@ test.for<[string, unknown]>([
 	["--config ", []],
 	["judge -- python3 ", []],
 	["status --data-dir ", []],
+	["status --dir ", []],
+	["judge --feedback ", []],
+	["judge --template ", []],
+	["judge --hints ", ["1", "2", "3"]],
+	["judge --layout ", expect.arrayContaining(["canvas"])],
+	["judge --layout misspelt --js", expect.any(Array)],
+	["verify ", expect.any(Array)],
 ])("Tab completes 'gimps-node %s'", async ([typed, choices]) => {
 	const command = bed.run(["--get-yargs-completions", "gimps-node", ...typed.split(" ")]);
 	expect((await command.ended).code).toBe(0);
 	expect(command.stdout.split("\n").slice(0, -1)).toEqual(choices);
+	expect(command.stderr).toBe("");
 });
 
 test("--cores chooses the workers of a node, and logs its choice", async () => {

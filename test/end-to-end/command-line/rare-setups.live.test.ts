@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { preloadArgs } from "../../cli/gimps-node.ts";
 import { CLI, ROOT } from "../../helpers/daemon-process.ts";
+import { labSkipReason } from "../../helpers/network-lab.ts";
+import { freePorts } from "../../helpers/ports.ts";
 import { skipFor } from "../../helpers/skip.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 
@@ -67,6 +69,29 @@ test("a port that browsers block is explained by the node and by status", async 
 	expect(status.stderr).toContain("port 6566 is blocked here, as in browsers");
 });
 
+test("the readable log uses a zone that is mounted over /etc/localtime", skipFor(labSkipReason()), async () => {
+	// A minimal zone file (RFC 8536) without transitions, with one type of time that is 5:45 ahead of UTC.
+	const zone = Buffer.alloc(54);
+	zone.write("TZif");
+	zone.writeUInt32BE(1, 36);
+	zone.writeUInt32BE(4, 40);
+	zone.writeInt32BE(345 * 60, 44);
+	zone.write("NPT", 50);
+	const file = join(bed.folder(), "zone");
+	writeFileSync(file, zone);
+
+	const mount = `unset TZ; mount --bind ${file} /etc/localtime && exec "$@"`;
+	const program = ["unshare", "--mount", "sh", "-c", mount, "sh", process.execPath, CLI] as const;
+	const startedAt = Date.now();
+	const options = ["--port", String(await freePorts()), "--data-dir", bed.folder(), "--workers", "0"];
+	const node = bed.run([...options, "--log-format", "pretty"], { program });
+	await expect.poll(() => node.stdout).toMatch(/^\d\d:\d\d:\d\d /m);
+
+	const seconds = Array.from({ length: (Date.now() - startedAt) / 1_000 + 2 }, (_, second) => 1_000 * second);
+	const times = seconds.map((ms) => new Date(startedAt + 345 * 60_000 + ms).toISOString().slice(11, 19));
+	expect(times).toContain(/^\d\d:\d\d:\d\d/m.exec(node.stdout)![0]);
+});
+
 const hasFish = spawnSync("fish", ["--version"]).status === 0;
 
 test.for([
@@ -77,6 +102,9 @@ test.for([
 	["test --kernel=au", "--kernel=auto"],
 	["test 61 --type ", "prp"],
 	["--config ", "node.json"],
+	["--config=no", "--config=node.json"],
+	["judge --layout ", "canvas"],
+	["judge --template no", "node.json"],
 ])("fish completes 'gimps-node %s'", skipFor(hasFish ? undefined : "needs fish"), ([typed, choice]) => {
 	const cwd = bed.folder();
 	writeFileSync(join(cwd, "node.json"), "");
@@ -85,7 +113,8 @@ test.for([
 		gimps-node completion | source
 		complete -C 'gimps-node ${typed}'`;
 	const env = { ...process.env, SHELL: "fish", XDG_CONFIG_HOME: bed.folder(), XDG_DATA_HOME: bed.folder() };
-	const { stdout } = spawnSync("fish", ["--no-config", "-c", script], { cwd, env, encoding: "utf8" });
+	const { stdout, stderr } = spawnSync("fish", ["--no-config", "-c", script], { cwd, env, encoding: "utf8" });
 
 	expect(stdout.split("\n").map((line) => line.split("\t")[0])).toContain(choice);
+	expect(stderr).toBe("");
 });
