@@ -9,7 +9,7 @@ end=$'[ \n]'
 
 # Options may come before the command. A word after one is its value, as in --name work, unless the option is a flag.
 flag='all|addresses|csv|exit-when-done|json|mine|network|pause-on-battery|primenet|watch|no-[a-z-]+'
-option=$'--([a-zA-Z-]+(=[^\n]*|\n-?([^-\n][^\n]*)?)|'"$flag)$end"
+option=$'--([a-zA-Z-]+(=[^\n]*|\n-?([^-\n][^\n]*)?)|'"$flag"$')\n'
 
 # These commands have no HTTP server, and count as healthy while they run.
 without_http="gimps-node$end($option)*(work|dht|judge|test|factor|certify|verify|bench|torture|known|status|results)$end"
