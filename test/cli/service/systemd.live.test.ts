@@ -241,7 +241,7 @@ test("the example units run on a machine that has no /var/lib/gimps yet", async 
 			.replace("User=gimps", "User=member")
 			.replace("/usr/bin/node /opt/gimps-node", "/opt/bin/node /opt/program")
 			.replace("lab1:", "127.0.0.1:")
-			.replace("--workers all", "--workers 1 --to 200");
+			.replace("--workers all", "--workers 1");
 		writeFileSync(join(machine.root, `etc/systemd/system/${name}.service`), unit);
 		await outputOf("root", `systemctl daemon-reload; systemctl start ${name}`);
 	};
@@ -252,8 +252,8 @@ test("the example units run on a machine that has no /var/lib/gimps yet", async 
 	await install("gimps-node");
 
 	await eventually("cat /var/lib/gimps/results.json.txt || true").toMatch(/"status": ?"P"/);
-	await eventually("journalctl --output=cat --unit=gimps-node").toMatch(
-		/"table reached"[^]*"range settled"|"range settled"[^]*"table reached"/,
-	);
+	for (const line of ["table reached", "prime found"]) {
+		await eventually("journalctl --output=cat --unit=gimps-node").toContain(line);
+	}
 	expect(await outputOf("member", "gimps-node pause --dir /var/lib/gimps")).toContain("paused");
 });
