@@ -16,7 +16,7 @@ export class CommandError extends UserError {
 
 export const INTERRUPTED_EXIT_CODE = 130;
 /** Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C. */
-const DUPLICATE_SIGNAL_MS = 1_000;
+export const DUPLICATE_SIGNAL_MS = 1_000;
 /** If an interrupted command takes longer than this to exit, the user is told why. */
 const SLOW_EXIT_MS = 3_000;
 /** How long a command that has failed may take to close what it has opened. */

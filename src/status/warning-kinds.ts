@@ -8,7 +8,7 @@ export const NODE_WARNING_KINDS = {
 	not_reachable: "Other machines cannot connect to the address that the node listens on or advertises.",
 	storage_failing: "Results cannot be stored, for example because the disk is full.",
 	gave_up: "The search has stopped after several wrong results.",
-	hung: "A compute process has stopped responding.",
+	hung: "A compute process stopped responding within the last three minutes, or cannot be killed.",
 	stalled: "Tests are running, but nothing has been computed for half an hour.",
 	other_range: "Other nodes search a different range.",
 	listed_test: "An imported list already has a result for a running test.",
@@ -16,13 +16,14 @@ export const NODE_WARNING_KINDS = {
 	proofs_over_limit: "Unchecked and unexported proofs exceed `--proof-disk`.",
 	program: "A `--program` is paused or failing, or the CPU cannot keep up with it.",
 	test_failed: "A test failed within the last hour.",
+	computation_failed: "A compute process died within the last hour.",
 	save_failed: "A save failed within the last hour.",
 	proof_failed: "A proof could not be stored or checked within the last hour.",
 } as const;
 
 export const WORK_WARNING_KINDS = {
 	save_failed: NODE_WARNING_KINDS.save_failed,
-	computation_failed: "A compute process died within the last hour.",
+	computation_failed: NODE_WARNING_KINDS.computation_failed,
 	assignment_failed: "An assignment failed within the last hour.",
 	autoprimenet_failed: "AutoPrimeNet failed within the last hour.",
 	hung: NODE_WARNING_KINDS.hung,

@@ -1,6 +1,6 @@
 // The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders (requests for
 // work, see messages.ts) to the child, and passes the child's reports (progress and results) and its exit to a
-// listener. The death of the child never causes an exception in the parent.
+// listener. A child that hangs is killed. The death of the child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -29,16 +29,16 @@ const STOP_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGTERM", "SIGINT", "
 export interface ProcessEnd {
 	/**
 	 * "not-started": it failed before it ran our code. "crashed": it failed on its own. "killed": a user or Linux's
-	 * out-of-memory killer sent SIGKILL. "stopped": it was asked to stop.
+	 * out-of-memory killer sent SIGKILL. "hung": we killed it. "stopped": it was asked to stop.
 	 */
-	readonly cause: "not-started" | "crashed" | "killed" | "stopped";
+	readonly cause: "not-started" | "crashed" | "killed" | "hung" | "stopped";
 	/** The exit code, the signal or why the fork failed, for messages. */
 	readonly reason: string;
 }
 
 interface ComputeProcessListener {
 	onReport(report: Report): void;
-	/** Called when the process has work, but has stopped responding. */
+	/** Called when the process is killed because it has stopped responding. */
 	onHang(): void;
 	/** Called once, and never during the constructor. */
 	onEnd(end: ProcessEnd): void;
@@ -68,10 +68,10 @@ export class ComputeProcess {
 		const child = this.#child;
 
 		// When the parent exits, kill a child that has nothing to save. It would exit by itself, but slowly at a low
-		// priority.
+		// priority. A child that hangs would stay forever.
 		const cancelKill = atExit(() => {
 			const hasWorkToSave = !this.#isIdle && settings.dataDir !== null;
-			if (!hasWorkToSave) this.kill();
+			if (!hasWorkToSave || this.#hangs?.isSuspect === true) this.kill();
 		});
 		void promise.then(cancelKill);
 
@@ -81,8 +81,13 @@ export class ComputeProcess {
 			void promise.then(() => clearInterval(timer));
 		}
 
+		let isHung = false;
 		if (child.pid !== undefined) {
-			this.#hangs = new HangDetector(child.pid, HANG_LIMITS, () => listener.onHang());
+			this.#hangs = new HangDetector(child.pid, HANG_LIMITS, () => {
+				isHung = true;
+				this.kill();
+				listener.onHang();
+			});
 			this.#hangs.start();
 			void promise.then(() => this.#hangs?.stop());
 		}
@@ -112,15 +117,11 @@ export class ComputeProcess {
 		});
 		child.on("exit", (code, signal) => {
 			const reason = signal ?? `exit code ${code}`;
-			if (STOP_SIGNALS.includes(signal) || (hasStarted && code === 0)) resolve({ cause: "stopped", reason });
+			if (isHung) resolve({ cause: "hung", reason: "it had stopped responding" });
+			else if (STOP_SIGNALS.includes(signal) || (hasStarted && code === 0)) resolve({ cause: "stopped", reason });
 			else if (hasStarted) resolve({ cause: signal === "SIGKILL" ? "killed" : "crashed", reason });
 			else resolve({ cause: "not-started", reason: earlyLines.find((line) => /error/i.test(line)) ?? reason });
 		});
-	}
-
-	/** The id of the process while it hangs; otherwise undefined. */
-	get hungPid(): number | undefined {
-		return this.#hangs?.isHung === true ? this.#child?.pid : undefined;
 	}
 
 	send(order: Order): void {
@@ -172,8 +173,10 @@ export class ComputeProcess {
 	/** Lets the process save its work, and waits until it has ended. */
 	async close(): Promise<void> {
 		if (this.#child?.connected) this.#child.disconnect();
+		this.#hangs?.start();
 		const cancel = this.hurry();
 		await this.#ended;
+		this.#hangs?.stop();
 		cancel();
 	}
 }

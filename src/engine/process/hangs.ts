@@ -7,6 +7,7 @@
 import { readdirSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { sum } from "../../common/sum.ts";
+import { isBuilding } from "../../platform/built-files.ts";
 import { processStat } from "../../platform/process-stat.ts";
 
 const TICK_SECONDS = 1;
@@ -48,6 +49,13 @@ export class HangDetector {
 		this.onMessage();
 	}
 
+	/** Whether the process looks hung already, for a parent that is exiting and cannot wait for the limits. */
+	get isSuspect(): boolean {
+		const { idleSeconds = 0, busySeconds = 0 } = this.#silence ?? {};
+		const isStopped = processStat(this.#pid)?.isStopped === true;
+		return isStopped || idleSeconds > TICK_SECONDS || busySeconds >= this.#limits.idleSeconds;
+	}
+
 	onMessage(): void {
 		this.#silence = undefined;
 		this.isHung = false;
@@ -61,7 +69,8 @@ export class HangDetector {
 		const isBlocked = threads.states.length === 0 || threads.states.includes("D");
 		const isActive = isBlocked || threads.states.includes("R") || threads.cpuSeconds !== silence.threads.cpuSeconds;
 		const cpuSeconds = Math.min(TICK_SECONDS, Math.max(0, threads.cpuSeconds - silence.threads.cpuSeconds));
-		silence.idleSeconds = isActive ? 0 : silence.idleSeconds + TICK_SECONDS;
+		// In a fresh clone, the process blocks until its kernels are built.
+		silence.idleSeconds = isActive || isBuilding() ? 0 : silence.idleSeconds + TICK_SECONDS;
 		silence.busySeconds += isBlocked ? TICK_SECONDS : cpuSeconds;
 		silence.threads = threads;
 

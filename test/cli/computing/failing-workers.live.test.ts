@@ -1,4 +1,4 @@
-// The commands that compute must say so when one of their processes crashes or hangs, and only then.
+// The commands that compute must act when one of their processes crashes or hangs, and only then.
 import { spawn, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -8,7 +8,9 @@ import { afterAll, describe, expect, it } from "vitest";
 import { attempt } from "../../../src/common/attempt.ts";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import { HANG_LIMITS, HangDetector } from "../../../src/engine/process/hangs.ts";
+import { DUPLICATE_SIGNAL_MS } from "../../../src/platform/shutdown.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, isAlive, suspend } from "../../helpers/process-tree.ts";
 import { skipFor } from "../../helpers/skip.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -24,6 +26,17 @@ function workersOf({ pid }: DaemonProcess, count = 1): Promise<number[]> {
 		return workers.length === count && workers;
 	});
 }
+
+/** Stops the worker for good, and returns its process id. */
+async function hangWorkerOf(command: DaemonProcess): Promise<number> {
+	const [worker] = await workersOf(command);
+	await suspend(worker!);
+	return worker!;
+}
+
+const NODE = ["--workers", "1", "--throttle", "10", "--proof-disk", "0"];
+/** The Lucas-Lehmer residue of M86249, which has no small factor. */
+const RES64 = "422C56C4F9E3F2E3";
 
 describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /proc"), () => {
 	it("that dies ends torture, with its other workers", async () => {
@@ -48,19 +61,74 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		await until("the worker has ended", () => !isAlive(worker!));
 	});
 
-	it("that hangs is reported by work, until it is replaced", async () => {
+	it("that hangs is replaced by test", async () => {
+		const command = bed.run(["test", "86249", "--throttle", "10", "--json", "--data-dir", bed.folder()]);
+		const worker = await hangWorkerOf(command);
+
+		await command.printed("compute process has stopped responding while testing M86249");
+		expect((await command.ended).code).toBe(0);
+		expect(JSON.parse(command.stdout).res64).toBe(RES64);
+		expect(isAlive(worker)).toBe(false);
+	});
+
+	it("that hangs is replaced by work, which reports it", async () => {
 		const dir = bed.folder();
-		writeFileSync(join(dir, "worktodo.txt"), "Test=1257787\n");
-		const work = bed.run(["work", "--dir", dir, "--throttle", "10"]);
-		const [worker] = await workersOf(work);
-		await suspend(worker!);
-		const warnings = () => JSON.parse(readFileSync(join(dir, "gimps-data", "status.json"), "utf8")).warnings.join();
+		writeFileSync(join(dir, "worktodo.txt"), "Test=86249,70,1\n");
+		const work = bed.run(["work", "--dir", dir, "--throttle", "10", "--exit-when-done"]);
+		await hangWorkerOf(work);
 
-		await work.printed(`has stopped responding while testing M1257787: kill -9 ${worker} restarts it`);
-		await until("the status has the warning", () => warnings().includes("has stopped responding"));
+		expect((await work.ended).code).toBe(0);
+		expect(JSON.parse(work.stdout).res64).toBe(RES64);
+		const { warningCounts } = JSON.parse(readFileSync(join(dir, "gimps-data", "status.json"), "utf8"));
+		expect(warningCounts).toMatchObject({ hung: 1, computation_failed: 1 });
+	});
 
-		process.kill(worker!, "SIGKILL");
-		await until("the warning has ended", () => !warnings().includes("has stopped responding"));
+	it("that hangs is replaced by a node, which reports it", async () => {
+		const dir = bed.folder();
+		const node = await bed.node([...NODE, "--from", "86249", "--to", "86249", "--data-dir", dir]);
+		expect((await node.state()).hunt!.warnings).toEqual([]);
+		await hangWorkerOf(node);
+
+		await node.logged("range settled");
+		expect((await node.state()).hunt!.warning_counts).toMatchObject({ hung: 1, computation_failed: 1 });
+		await node.end("SIGTERM");
+		const results = bed.run(["results", "--data-dir", dir]);
+		await results.ended;
+		expect(results.stdout).toContain(RES64);
+	});
+
+	it("that hangs does not keep a node from stopping", async () => {
+		const node = await bed.node([...NODE, "--from", "1257787", "--to", "1257787"]);
+		const worker = await hangWorkerOf(node);
+
+		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
+		expect(isAlive(worker)).toBe(false);
+	});
+
+	it.for([
+		["test", "1257787", "--throttle", "10"],
+		[...NODE, "--port", "PORT", "--from", "1257787", "--to", "1257787"],
+	])("that hangs is not left behind by the second Ctrl-C: %s", async (args) => {
+		const port = String(await freePorts());
+		const command = bed.run([...args.map((each) => each.replace("PORT", port)), "--data-dir", bed.folder()]);
+		const worker = await hangWorkerOf(command);
+
+		command.child.kill("SIGINT");
+		await sleep(3 * DUPLICATE_SIGNAL_MS);
+		await command.end("SIGINT");
+		expect(command.stdout + command.stderr).not.toContain("stopped responding");
+		await until("the worker has ended", () => !isAlive(worker));
+	});
+
+	it("is told from one whose whole program is suspended", async () => {
+		const command = bed.run(["test", "86249", "--throttle", "10", "--json", "--data-dir", bed.folder()]);
+		await workersOf(command);
+		const resume = await suspend(command.pid);
+		await sleep(1_000 * (HANG_LIMITS.idleSeconds + 5));
+		resume();
+
+		expect((await command.ended).code).toBe(0);
+		expect(command.stderr).not.toMatch(/stopped responding|died/);
 	});
 
 	it("is told from one that only waits, here for a file", async () => {
