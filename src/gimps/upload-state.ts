@@ -27,8 +27,15 @@ const SENT_FILE = "results_sent.txt";
  * and as an extra extension of a proof file.
  */
 const WITHHELD = "withheld";
-/** AutoPrimeNet sends only the lines that name a program that it knows. */
-const KNOWN_PROGRAM = /"(gimps-node|Prime95|Mlucas|gpuowl|prpll|mfakt[co])"/;
+/**
+ * What AutoPrimeNet 1.2.2 sends: JSON lines of these programs and work types, and the text lines of two CUDA programs.
+ * It never sends other lines, such as P+1 results.
+ */
+const SENDABLE = {
+	program: /"(gimps-node|Prime95|Mlucas|gpuowl|prpll|prmers|mfaktc|mfakto|cofact|gvtf)"/,
+	worktype: /^(LL|PRP.*|TF|P-1|PM1|ECM|Cert|CERT)$/,
+	text: /^M(\( \d{6,} \).* CUDALucas|\d{6,} .* CUDAPm1) v/,
+} as const;
 
 export interface UploadState {
 	/** The lines of the results file that the server has not answered. */
@@ -58,13 +65,16 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 /** Counts the unsent results and proofs that a later attempt could deliver. A rejected result needs no proof. */
 export function countDeliverable(folder: string): { readonly results: number; readonly proofs: number } {
 	const { unsent, rejected } = uploadState(folder);
-	const results = unsent.filter((line) => KNOWN_PROGRAM.test(line) && parseResult(line)["exponent"] !== undefined);
-
 	const rejectedTests = [...rejected.keys()].filter((line) => parseResult(line)["proof"] !== undefined);
 	const unneeded = new Set(rejectedTests.map(exponentOfLine));
 	const proofs = proofFiles(folder, ".proof").filter((name) => !unneeded.has(exponentOfProof(name)));
 
-	return { results: results.length, proofs: proofs.length };
+	return { results: unsent.filter(isSendable).length, proofs: proofs.length };
+}
+
+function isSendable(line: ByteString): boolean {
+	const { program, worktype, text } = SENDABLE;
+	return text.test(line) || (program.test(line) && worktype.test(String(parseResult(line)["worktype"])));
 }
 
 /**

@@ -187,7 +187,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	});
 
 	const resultOf = (name: string, fields = {}): string =>
-		`${JSON.stringify({ status: "C", exponent: 110_527, program: { name }, ...fields })}\n`;
+		`${JSON.stringify({ status: "C", exponent: 110_527, worktype: "LL", program: { name }, ...fields })}\n`;
 	const rejection = (line: string): Record<string, string> => ({
 		"results.json.txt": line,
 		"results_sent.txt": line,
@@ -200,6 +200,10 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		[1, "a proof, and rejected factoring of its exponent", rejection(resultOf("gimps-node"))],
 		[0, "the proof of a rejected result", rejection(resultOf("gimps-node", { proof: { power: 5 } }))],
 		[0, "a result that AutoPrimeNet never sends", { "results.json.txt": resultOf("Glucas") }],
+		[0, "a P+1 result", { "results.json.txt": resultOf("Prime95", { worktype: "P+1" }) }],
+		[1, "a result of PrMers", { "results.json.txt": resultOf("prmers", { worktype: "PRP-3" }) }],
+		[1, "a result without an exponent", { "results.json.txt": resultOf("Prime95", { exponent: undefined, n: 9 }) }],
+		[1, "a result of CUDALucas", { "results.json.txt": "M( 110503 )P, offset = 5, n = 128K, CUDALucas v2.06\n" }],
 		[0, "proof uploads turned off", { "prime.ini": "[PrimeNet]\nProofUploads = False\n", "proof/110527-5.proof": "" }],
 		[0, "a hidden file among the proofs", { "proof/._110527-5.proof": "" }],
 	])("exits with code %i if the folder is left with %s", async (code, _, files) => {
