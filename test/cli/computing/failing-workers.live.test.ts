@@ -62,12 +62,12 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it("that hangs is replaced by test", async () => {
-		const command = bed.run(["test", "86249", "--throttle", "10", "--json", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "216091", "--json", "--data-dir", bed.folder()]);
 		const worker = await hangWorkerOf(command);
 
-		await command.printed("compute process has stopped responding while testing M86249");
+		await command.printed("compute process has stopped responding while testing M216091");
 		expect((await command.ended).code).toBe(0);
-		expect(JSON.parse(command.stdout).res64).toBe(RES64);
+		expect(JSON.parse(command.stdout)).toMatchObject({ status: "P" });
 		expect(isAlive(worker)).toBe(false);
 	});
 
@@ -106,7 +106,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it.for([
-		["test", "1257787", "--throttle", "10"],
+		["test", "1257787"],
 		[...NODE, "--port", "PORT", "--from", "1257787", "--to", "1257787"],
 	])("that hangs is not left behind by the second Ctrl-C: %s", async (args) => {
 		const port = String(await freePorts());
@@ -121,7 +121,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it("is told from one whose whole program is suspended", async () => {
-		const command = bed.run(["test", "86249", "--throttle", "10", "--json", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "216091", "--json", "--data-dir", bed.folder()]);
 		await workersOf(command);
 		const resume = await suspend(command.pid);
 		await sleep(1_000 * (HANG_LIMITS.idleSeconds + 5));
