@@ -37,7 +37,7 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 	for (const exponent of await programExponents(path)) {
 		// Imported here so that a node without --program does not load it at every start.
 		const { TestFolder } = await import("./compute/cards/test-folder.ts");
-		const done = new TestFolder(exponent, programFolder(path, exponent)).read()?.done ?? 0;
+		const { done } = new TestFolder(exponent, programFolder(path, exponent));
 		shares.set(exponent, Math.max(done, shares.get(exponent) ?? 0));
 	}
 

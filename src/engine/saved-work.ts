@@ -3,6 +3,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { isMissingFile } from "../platform/file-error.ts";
 import type { RunKind } from "./engine.ts";
 import { namesIn, readSummary, savedTests } from "./saves/saved-tests.ts";
 import { testsFolder, VERIFICATION_PREFIX } from "./saves/saves.ts";
@@ -25,6 +26,12 @@ export function begunExponents(dataDir: string): number[] {
 /** Whether the folder has a work file for this exponent. `work`, such as "cert", "ll" or "p-1", selects one kind. */
 export function hasBegun(dataDir: string, exponent: number, work = ""): boolean {
 	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(`M${exponent}-${work}`));
+}
+
+/** Like hasBegun(), but also true if the folder cannot be read. Use it before work is given up. */
+export function mayHaveBegun(dataDir: string, exponent: number): boolean {
+	const names = (): string[] => attempt(() => readdirSync(testsFolder(dataDir)), [], isMissingFile);
+	return attempt(() => names().some((name) => name.startsWith(`M${exponent}-`)), true);
 }
 
 /** Whether the folder has a save of the verification of any proof. */

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { isMissingFile } from "../platform/file-error.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 import { type FileLockOptions, withFileLock } from "./file-lock.ts";
@@ -193,7 +194,7 @@ function restoreProofs(folder: string): void {
 
 /** Like AutoPrimeNet, this skips hidden files, such as the "._" files that macOS writes on a network share. */
 export function proofFiles(folder: string, extension: string): string[] {
-	const names = attempt(() => readdirSync(join(folder, "proof")), []);
+	const names = attempt(() => readdirSync(join(folder, "proof")), [], isMissingFile);
 	return names.filter((name) => name.endsWith(extension) && !name.startsWith("."));
 }
 
@@ -217,5 +218,7 @@ function refusals(folder: string): Map<ByteString, string> {
 }
 
 function linesOf(folder: string, name: string): ByteString[] {
-	return attempt(() => readText(join(folder, name)).split(/\r?\n/), []).filter((line) => line !== "");
+	return readText(join(folder, name))
+		.split(/\r?\n/)
+		.filter((line) => line !== "");
 }

@@ -20,6 +20,7 @@ import { runOrInstall, withServiceOption } from "../service/service.ts";
 import type { OnState } from "../service/types.ts";
 import { COPY_FILE, formatInvitation, type Invitation, KEY_FILE, readInvitationFile } from "./invitation.ts";
 import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
+import { isMissingFile } from "../../platform/file-error.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 
 const JOIN_OPTIONS = {
@@ -96,7 +97,8 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
  * copy. The copy is written last, to mark completion.
  */
 async function importInvitation(invitation: Invitation, dataDir: string, listsDir: string): Promise<() => void> {
-	const read = (name: string): string | undefined => attempt(() => readTextSync(resolve(dataDir, name)), undefined);
+	const read = (name: string): string | undefined =>
+		attempt(() => readTextSync(resolve(dataDir, name)), undefined, isMissingFile);
 	const write = (name: string, text: string): void =>
 		writeAtomicallySync(resolve(dataDir, name), text, { mode: 0o600 });
 	const copy = formatInvitation(invitation);

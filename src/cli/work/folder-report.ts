@@ -20,6 +20,7 @@ import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gi
 import { UNCONFIRMED_FILE } from "../../gimps/work-folder.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
+import { CommandError } from "../../platform/shutdown.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
@@ -103,7 +104,7 @@ export async function workReport(
 	live?: WorkStatus,
 	occupant?: Occupant,
 ): Promise<string> {
-	const read = (name: string): ByteString => attempt(() => readText(join(folder, name)), "");
+	const read = (name: string): ByteString => readOrExplain(join(folder, name));
 	const status = live ?? currentStatus(folder);
 	const running = status !== undefined;
 	const results = read(RESULTS_FILE).split("\n").filter(Boolean).map(parseResult);
@@ -176,6 +177,13 @@ export async function workReport(
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");
+}
+
+/** Only a missing file counts as empty. Otherwise the report would offer the saves of queued tests for deletion. */
+function readOrExplain(path: string): ByteString {
+	const obstacle = obstacleAt(path);
+	if (obstacle !== undefined) throw new CommandError(obstacle);
+	return readText(path);
 }
 
 function describeLeftover({ exponent, bytes, paths }: Leftover): string {

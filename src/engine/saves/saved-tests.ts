@@ -1,6 +1,7 @@
 // Lists the saves (checkpoint files) in a folder. Only their headers are read, since a save can be 60 MB.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { isMissingFile } from "../../platform/file-error.ts";
 import { open } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 
@@ -31,13 +32,12 @@ export function namesIn(folder: string, options = { recursive: false }): Promise
 
 /** Reads a save's header. Returns undefined if the file is missing or is not a save. */
 export async function readSummary(path: string): Promise<ReturnType<typeof summaryOf> | undefined> {
-	await using file = await open(path, "r").catch(() => undefined);
-	if (file === undefined) return undefined;
 	try {
+		await using file = await open(path, "r");
 		const { buffer, bytesRead } = await file.read(Buffer.alloc(HEADER_BYTES), 0, HEADER_BYTES, 0);
 		return summaryOf(buffer.subarray(0, bytesRead));
 	} catch (error) {
-		if (error instanceof InvalidSaveError) return undefined;
+		if (error instanceof InvalidSaveError || isMissingFile(error)) return undefined;
 		throw error;
 	}
 }

@@ -1,6 +1,6 @@
 // The status file that `gimps-node work` writes, and the report that `gimps-node status` makes of a
 // work folder.
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -47,6 +47,11 @@ describe("the status of a work folder", async () => {
 			secondsToGo: 7_200,
 			workers: [{ worker: 1, exponent: 89, kind: "LL", percent: 12.5 }],
 		});
+
+	it("does not take a link to a missing disk for an empty worktodo.txt", async () => {
+		symlinkSync(join(folder, "disk", "worktodo.txt"), join(folder, "worktodo.txt"));
+		await expect(workReport(folder, false)).rejects.toThrow(/worktodo\.txt is a link to .*mount its disk/);
+	});
 
 	it.each([
 		[`PRP=1,2,${P},-1,99,0`, [`saved    M${P} PRP ${((100 * START) / P).toFixed(2)} %`]],

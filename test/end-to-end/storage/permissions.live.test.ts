@@ -1,7 +1,16 @@
 // Files and folders that the user may not read or write. The node does not start, names them in one
 // line, and does not change them.
 import { spawnSync } from "node:child_process";
-import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+	chmodSync,
+	chownSync,
+	mkdirSync,
+	readdirSync,
+	readFileSync,
+	statSync,
+	utimesSync,
+	writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
@@ -149,6 +158,64 @@ test.each([
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
 	},
 );
+
+test.for(["worktodo.txt", "worktodo.add", "results.json.txt", "results_sent.txt", "proof"])(
+	"status names %s if it may not read it, and offers no save for deletion",
+	skipFor(skipReason),
+	async (name) => {
+		const folder = bed.folder();
+		chmodSync(folder, 0o755);
+		mkdirSync(join(folder, "gimps-data", "tests"), { recursive: true });
+		writeFileSync(join(folder, "gimps-data", "tests", "M9941-ll.save"), "weeks of work");
+		if (name === "proof") mkdirSync(join(folder, name), { mode: 0o700 });
+		else writeFileSync(join(folder, name), "DoubleCheck=9941\n", { mode: 0o600 });
+
+		const status = bed.run(["status", "--dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
+		expect((await status.ended).code).toBe(1);
+		expect(status.stdout).toBe("");
+		expect(status.stderr.trim().split("\n")).toEqual([expect.stringContaining(`denied for ${join(folder, name)}:`)]);
+	},
+);
+
+test("join does not replace a club's key that it may not read", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
+	const folder = bed.folder();
+	chownSync(folder, USER, USER);
+	writeFileSync(join(folder, "invitation.key"), "another club", { mode: 0o600 });
+
+	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;
+	const port = String(await freePorts());
+	await bed.run(["invite", "club.txt", "--from", "5000", "--to", "5100", "--peers", port], options).ended;
+	const joining = bed.run(["join", "club.txt", "--data-dir", folder, "--port", port, "--exit-when-done"], options);
+	expect((await joining.ended).code).toBe(1);
+	expect(joining.stderr).toMatch(/permission denied for .*invitation\.key/);
+	expect(readFileSync(join(folder, "invitation.key"), "utf8")).toBe("another club");
+});
+
+test("saves that cannot be read or listed are neither deleted nor taken for absent", ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
+	const folder = bed.folder();
+	const tests = join(folder, "tests");
+	const save = join(tests, "M9941-prp.save");
+	chmodSync(folder, 0o755);
+	mkdirSync(tests);
+	chownSync(tests, USER, USER);
+	writeFileSync(save, "weeks of work", { mode: 0o600 });
+	utimesSync(save, Date.now() / 1_000, Date.now() / 1_000 - 3_600);
+
+	const source = (name: string) => JSON.stringify(new URL(`../../../src/engine/${name}.ts`, import.meta.url).href);
+	const script = `
+		const { removeFinishedSaves, removeSuperseded } = await import(${source("saves/remove-saves")});
+		const { mayHaveBegun } = await import(${source("saved-work")});
+		await removeSuperseded("tests", () => true);
+		fs.chmodSync("tests", 0o300);
+		await removeFinishedSaves("tests", 9941);
+		console.log(mayHaveBegun(".", 9941));`;
+	const [file, ...args] = [...AS_USER, process.execPath, "--input-type=module", "-e", script];
+	const { stdout, stderr } = spawnSync(file, args, { cwd: folder, encoding: "utf8" });
+	expect(stdout, stderr).toBe("true\n");
+	expect(readdirSync(tests)).toEqual(["M9941-prp.save"]);
+});
 
 test("results names the folder of a job that it may not read", async ({ skip }) => {
 	skip(skipReason !== undefined, skipReason);

@@ -92,10 +92,7 @@ export async function createProgramEngine(
 		},
 		savedTests: async () => [
 			...(await own.savedTests()),
-			...(await programExponents(dataDir)).map((exponent) => ({
-				exponent,
-				done: folderOf(exponent).read()?.done ?? 0,
-			})),
+			...(await programExponents(dataDir)).map((exponent) => ({ exponent, done: folderOf(exponent).done })),
 		],
 		async forgetFinishedTests(exponent) {
 			await own.forgetFinishedTests(exponent);

@@ -6,6 +6,7 @@ import { attempt } from "../../../common/attempt.ts";
 import { writeAtomicallySync } from "../../../platform/atomic-file.ts";
 import { ensureFolder, rm } from "../../../platform/retrying-files.ts";
 import { lockWhenFree } from "./supervisor.ts";
+import { isMissingFile } from "../../../platform/file-error.ts";
 import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
@@ -36,9 +37,18 @@ export class TestFolder {
 		this.path = resolve(path);
 	}
 
-	/** Reads test.json; undefined if the test has not started or the file is damaged. */
+	/** The test's progress from 0 to 1, for display; 0 if it is unknown. */
+	get done(): number {
+		return attempt(() => this.read()?.done, undefined) ?? 0;
+	}
+
+	/**
+	 * Reads test.json; undefined if the test has not started or the file is damaged. Throws if the file cannot be read,
+	 * because a test that has not started gets an empty folder.
+	 */
 	read(): TestState | undefined {
-		const state: TestState = Object(attempt(() => JSON.parse(readTextSync(join(this.path, STATE_FILE))), {}));
+		const text = attempt(() => readTextSync(join(this.path, STATE_FILE)), "", isMissingFile);
+		const state: TestState = Object(attempt(() => JSON.parse(text), {}));
 		return [state.power, state.done, state.seconds].every(Number.isFinite) ? state : undefined;
 	}
 
@@ -84,5 +94,5 @@ export class TestFolder {
 }
 
 function pathsIn(folder: string): string[] {
-	return attempt(() => readdirSync(folder), []).map((name) => join(folder, name));
+	return attempt(() => readdirSync(folder), [], isMissingFile).map((name) => join(folder, name));
 }

@@ -1,6 +1,6 @@
 // Runs stand-ins for the three programs as real processes. Their lowest exponents are lowered, so that
 // a test takes a fraction of a second.
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { createProgramEngine } from "../../../../src/daemon/compute/cards/program-engine.ts";
@@ -193,6 +193,16 @@ it("keeps a proof that our own engine could not read, and checks it again", asyn
 	renameSync(`${proof}.away`, proof);
 	expect(await test(PRIME)).toMatchObject({ prime: true });
 	expect(standIn.events).toEqual(["began 4253", `began ${PRIME}`]);
+});
+
+it("does not start a test over because its test.json cannot be read", async () => {
+	const { dataDir, test } = await start([install("PRPLL")]);
+	const folder = programFolder(dataDir, PRIME);
+	mkdirSync(join(folder, "test.json"), { recursive: true });
+	writeFileSync(join(folder, "save"), "weeks of work");
+
+	await expect(test(PRIME)).rejects.toThrow(/EISDIR/);
+	expect(readdirSync(folder)).toContain("save");
 });
 
 it("kills a program that hangs", async () => {
