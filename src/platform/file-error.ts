@@ -48,11 +48,11 @@ function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
  * error may lack it, and `isFolder` if a folder is needed there.
  */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
-	const { message } = error as Error;
+	const { message, syscall } = error as NodeJS.ErrnoException;
 	if (path === undefined || error instanceof FenceError) return message;
 	const code = codeOf(error as Error);
 	return (
-		obstacleAt(path, isFolder) ??
+		obstacleAt(path, isFolder || syscall === "scandir") ??
 		explainCode(code, path, isFolder) ??
 		(message.includes(path) ? message : `${path}: ${message}`)
 	);

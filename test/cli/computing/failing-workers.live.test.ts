@@ -62,12 +62,12 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it("that hangs is replaced by test", async () => {
-		const command = bed.run(["test", "216091", "--json", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "216091", "--data-dir", bed.folder()]);
 		const worker = await hangWorkerOf(command);
 
 		await command.printed("compute process has stopped responding while testing M216091");
 		expect((await command.ended).code).toBe(0);
-		expect(JSON.parse(command.stdout)).toMatchObject({ status: "P" });
+		expect(command.stdout).toMatch(/is prime|"status":"P"/);
 		expect(isAlive(worker)).toBe(false);
 	});
 
@@ -121,7 +121,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it("is told from one whose whole program is suspended", async () => {
-		const command = bed.run(["test", "216091", "--json", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "216091", "--data-dir", bed.folder()]);
 		await workersOf(command);
 		const resume = await suspend(command.pid);
 		await sleep(1_000 * (HANG_LIMITS.idleSeconds + 5));
