@@ -39,6 +39,7 @@ type OnFailure = (now: number, exponent: number, receivedBytes: number) => void;
 interface Download {
 	readonly proof: SignedProof;
 	readonly isHashOnly: boolean;
+	readonly isSpare: boolean;
 	readonly onFailure: OnFailure;
 	untried: Partner[];
 	/** The partner that is sending the file. */
@@ -115,7 +116,7 @@ export class ProofFetcher {
 	}
 
 	/** Downloads the file unless it is on disk, and has it checked. Calls onFailure if no partner delivers it. */
-	start(now: number, proof: SignedProof, onFailure: OnFailure, { isHashOnly = false } = {}): void {
+	start(now: number, proof: SignedProof, onFailure: OnFailure, { isHashOnly = false, isSpare = false } = {}): void {
 		const storedBytes = this.isHeld(proof) ? proof.bytes : this.#interrupted.get(proof.hash);
 		this.#interrupted.delete(proof.hash);
 		if (this.isHeld(proof)) this.#held = undefined;
@@ -124,6 +125,7 @@ export class ProofFetcher {
 		const download: Download = {
 			proof,
 			isHashOnly,
+			isSpare,
 			onFailure,
 			untried: this.#shuffledPartners(),
 			receivedBytes: pieces * PROOF_PIECE_BYTES,
@@ -324,9 +326,8 @@ export class ProofFetcher {
 	}
 
 	#requestPiece(now: number, download: Download, to: Partner): void {
-		const { isPrivate = false, workers } = this.#dependencies.options;
 		const request = { hash: download.proof.hash, at: download.receivedBytes };
-		const isSpare = download.isHashOnly && isPrivate && workers > 0;
+		const isSpare = download.isSpare && this.#dependencies.options.isPrivate === true;
 		download.requestedAt = this.#send(now, to, isSpare ? { ...request, copy: "spare" } : request) ? now : null;
 	}
 
