@@ -154,10 +154,10 @@ export async function testsThatFit(
 	return Math.floor((MAX_SHARE_OF_SPACE * space) / bytesOfTest(exponent, power));
 }
 
-/** The free bytes that remain once the folder's tests have grown to `plannedBytes` in all. May be negative. */
-export async function bytesBesideTests(dataDir: string, plannedBytes: number): Promise<number> {
+/** What the folder's tests have yet to write, if they grow to `plannedBytes` in all. */
+export async function bytesTestsWillWrite(dataDir: string, plannedBytes: number): Promise<number> {
 	const written = await bytesIn([testsFolder(dataDir), ...(await residueFolders(dataDir))]);
-	return MAX_SHARE_OF_SPACE * (await freeDiskBytes(dataDir)) - Math.max(0, plannedBytes - written);
+	return Math.max(0, plannedBytes - written);
 }
 
 export function bytesOfTest(exponent: number, power: number): number {

@@ -1,6 +1,7 @@
-// The part of `results --export --all` that exports the results of the shared search's other members for GIMPS. It
-// trusts nobody: a factor is verified by division, and a test by its proof. Each result is written as soon as it is
-// verified, so an interrupted export loses no work. Skipped results are reported with the reason.
+// The part of `results --export` that adds results and proofs to the folder: the user's own, and with --all those of
+// the other members. It trusts none of the latter: a factor is verified by division, and a test by its proof. Each
+// result is written as soon as it is verified, so an interrupted export loses no work. Skipped results are reported
+// with the reason. The proofs on this machine are copied first, because on a full disk a download needs their space.
 import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -11,7 +12,7 @@ import { KINDS } from "../../daemon/compute/cards/kinds.ts";
 import { dividesMersenne } from "../../search/exponents.ts";
 import { claimsPrime } from "../../search/record.ts";
 import { type Credit, creditFor } from "../work/credit.ts";
-import type { ProofProblem, ProofSource } from "./proof-source.ts";
+import { isHere, type ProofProblem, type ProofSource } from "./proof-source.ts";
 import type { StoredResult, StoredResults } from "./stored-results.ts";
 
 /** The subfolder for verified tests whose program is unknown. AutoPrimeNet would not upload their result lines. */
@@ -31,7 +32,8 @@ export class MembersExport {
 	readonly #stored: StoredResults;
 	readonly #dependencies: Dependencies;
 	readonly #unknownProgram: ExportFolder;
-	readonly #leftOut = new Map<StoredResult, Reason>();
+	/** The other members' results that were skipped, and the user's own whose proofs could not be fetched. */
+	readonly #problems = new Map<StoredResult, Reason>();
 
 	constructor(stored: StoredResults, dependencies: Dependencies) {
 		const { folder, credit, log } = dependencies;
@@ -41,41 +43,77 @@ export class MembersExport {
 	}
 
 	async run(): Promise<void> {
-		const { folder } = this.#dependencies;
+		const { folder, proofs } = this.#dependencies;
 		const { own, others } = this.#stored;
+		// The user's results without a proof come last, so that another member's test with a proof takes precedence.
+		const ownBy = Object.groupBy(own, ({ proof }) => {
+			if (proof === undefined) return others.length > 0 ? "last" : "here";
+			return isHere(proof) ? "here" : "missing";
+		});
+		await this.#addOwn(ownBy.here ?? []);
+
 		const isFactor = ({ record }: StoredResult): boolean =>
 			record.kind === "factor" && dividesMersenne(record.exponent, record.factor);
-		const factors = new Set(others.filter(isFactor));
-		await folder.add([...factors].map(withMember));
+		const factors = others.filter(isFactor);
+		await folder.add(factors.map(withMember));
 		const factored = new Set([...own.filter(isFactor), ...factors].map(({ record }) => record.exponent));
 
 		// Verify claimed primes first, so that they do not wait behind days of other checks.
-		const isPrime = ({ record }: StoredResult): number => Number(claimsPrime(record));
-		for (const result of others.toSorted((a, b) => isPrime(b) - isPrime(a))) {
-			if (!folder.lacks(result)) continue;
-			const reason = factored.has(result.record.exponent) ? "factored" : await this.#exportTest(result);
-			if (reason !== null) this.#leftOut.set(result, result.record.kind === "factor" ? "false-factor" : reason);
+		const othersBy = Object.groupBy(others, ({ record, proof }) => {
+			if (claimsPrime(record)) return "primes";
+			return proof === undefined || isHere(proof) ? "here" : "missing";
+		});
+		await this.#addOthers([...(othersBy.primes ?? []), ...(othersBy.here ?? [])], factored);
+
+		for (const result of (ownBy.missing ?? []).filter((each) => folder.lacks(each))) {
+			const problem = await proofs.fetch(result.key, result.record.exponent, result.proof!);
+			if (problem !== null) this.#problems.set(result, problem);
+			await this.#addOwn([result]);
 		}
+
+		await this.#addOthers(othersBy.missing ?? [], factored);
+		await this.#addOwn(ownBy.last ?? []);
 	}
 
-	/** Logs the skipped results. Call this last, since one of the user's own results may have replaced a skipped one. */
+	/** Logs what the export lacks. Call this last, since one of the user's own results may have replaced a skipped one. */
 	report(): void {
 		const { folder, log } = this.#dependencies;
-		const leftOut = [...this.#leftOut].filter(([{ record }]) => !folder.has(record));
 		const { own, others, listedFactors } = this.#stored;
+		const owned = new Set(own);
 		const exported = new Set([...own, ...others].filter(({ record }) => folder.has(record)).map(describeOutcome));
-		const byReason = Map.groupBy(leftOut, ([result, reason]): Reason =>
-			reason === "no-proof" && exported.has(describeOutcome(result)) ? "repeated" : reason,
-		);
-		for (const [reason, entries] of byReason) {
-			const results = entries.map(([result]) => result);
-			for (const [member, ofMember] of Map.groupBy(results, (result) => result.member)) {
-				const count = plural(ofMember.length, reason === "false-factor" ? "factor" : "test");
-				log(sanitize(`skipped ${count} from ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
-			}
+		const entries = [...this.#problems].flatMap(([result, reason]) => {
+			if (owned.has(result) ? !folder.lacks(result) : folder.has(result.record)) return [];
+
+			const isRepeated = reason === "no-proof" && exported.has(describeOutcome(result));
+			const action = owned.has(result) ? "found no proof for" : "skipped";
+			const noun = reason === "false-factor" ? "factor" : "test";
+			return { result, action, noun, why: this.#explain(isRepeated ? "repeated" : reason, result) };
+		});
+
+		for (const group of Map.groupBy(entries, ({ result, action, why }) => action + result.member + why).values()) {
+			const { result, action, noun, why } = group[0]!;
+			const exponents = listExponents(group.map((each) => each.result));
+			log(sanitize(`${action} ${plural(group.length, noun)} from ${result.member} (${exponents}): ${why}`));
 		}
 
 		if (listedFactors > 0) log(`skipped ${plural(listedFactors, "factor")} from imported lists: no member found them`);
+	}
+
+	async #addOwn(results: readonly StoredResult[]): Promise<void> {
+		const { folder, log } = this.#dependencies;
+		const lacksLine = ({ details }: StoredResult): boolean => details?.programLine === "";
+		for (const { record } of results.filter(lacksLine)) {
+			log(`M${record.exponent} was skipped: its program wrote no result line that matches its proof`);
+		}
+		await folder.add(results.filter((result) => !lacksLine(result)));
+	}
+
+	async #addOthers(results: readonly StoredResult[], factored: ReadonlySet<number>): Promise<void> {
+		for (const result of results) {
+			if (!this.#dependencies.folder.lacks(result)) continue;
+			const reason = factored.has(result.record.exponent) ? "factored" : await this.#exportTest(result);
+			if (reason !== null) this.#problems.set(result, result.record.kind === "factor" ? "false-factor" : reason);
+		}
 	}
 
 	/** Verifies and exports a test. Returns the reason if it is skipped, otherwise null. */
@@ -99,7 +137,11 @@ export class MembersExport {
 		return "unknown-program";
 	}
 
-	#explain(reason: Reason): string {
+	#explain(reason: Reason, { exportedBy }: StoredResult): string {
+		if (reason === "missing" && exportedBy !== undefined) {
+			return `${exportedBy} has already exported the proof, so members may delete it, and no connected member has it any more`;
+		}
+
 		const reasons: Record<Reason, string> = {
 			"false-factor": "the factor does not divide the number",
 			factored: "a factor is known",

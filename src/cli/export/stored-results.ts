@@ -10,6 +10,7 @@ import { BY_PROGRAM, markerOf } from "../../daemon/compute/proofs/list-proofs.ts
 import { readTextSync } from "../../platform/locked-files.ts";
 import { recordsOf } from "../../search/batch.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
+import { exportIn } from "../../search/notices.ts";
 import { proofsOf } from "../../search/payloads.ts";
 import { type Provenance, provenanceIn } from "../../search/provenance.ts";
 import type { ResultRecord } from "../../search/record.ts";
@@ -21,6 +22,8 @@ export interface StoredResult extends ExportedResult {
 	readonly key: string;
 	/** Which program ran the test, according to the journal. */
 	readonly provenance: Provenance | undefined;
+	/** The name of the member that has announced an export of the proof. */
+	readonly exportedBy: string | undefined;
 }
 
 export interface StoredResults {
@@ -112,10 +115,14 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 	// Proofs and provenances are indexed by key and exponent, since they may be in a later batch than their result.
 	const proofs = new Map<string, StoredProof>();
 	const provenances = new Map<string, Provenance>();
+	const exportersByHash = new Map<string, string>();
 	const reader = new DatabaseReader(nodeFolder);
 	try {
-		for (const batch of reader.batches({ from, to: last }).filter(({ key }) => isWanted(key))) {
+		for (const batch of reader.batches({ from, to: last })) {
 			const { key } = batch;
+			for (const hash of batch.records.flatMap((record) => exportIn(record) ?? [])) exportersByHash.set(hash, key);
+			if (!isWanted(key)) continue;
+
 			for (const record of recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= last)) {
 				if (!isComputedByOthers(record)) computed.push({ key, record, time: new Date(1_000 * batch.time) });
 				else if (record.kind === "factor" && all) listed.add(record.exponent);
@@ -142,7 +149,10 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 		const nameOf = namesIn(reader);
 		const results = computed.map((result): StoredResult => {
 			const test = result.record.kind === "PRP" ? `${result.key} ${result.record.exponent}` : "";
-			return { ...result, member: nameOf(result.key), proof: proofs.get(test), provenance: provenances.get(test) };
+			const proof = proofs.get(test);
+			const exporter = proof && exportersByHash.get(proof.hash);
+			const exportedBy = exporter && nameOf(exporter);
+			return { ...result, member: nameOf(result.key), proof, provenance: provenances.get(test), exportedBy };
 		});
 		const { standing, forks, agenda } = reader.values();
 		const rejected = new Set([...standing.wrong, ...[...forks, ...(agenda?.mistakes ?? [])].map(({ key }) => key)]);

@@ -92,14 +92,9 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 	};
 	const [fetched, repeated, salvaged] = [bed.folder(), bed.folder(), bed.folder()];
 	deleteProofs();
-	// A paused node verifies no download, so the export waits for it.
+	// A node's own proofs need no verification, so even a paused one fetches them, and without --all.
 	await runGimpsNode(["pause"], { dataDir: danDir });
-	const exporting = bed.run(["results", "--export", fetched, "--all", "--user=club", "--data-dir", danDir], {
-		tied: false,
-	});
-	await expect.poll(() => exporting.stderr).toContain("paused");
-	await runGimpsNode(["resume"], { dataDir: danDir });
-	expect((await exporting.ended).code, exporting.stderr).toBe(0);
+	await exportTo(fetched, danDir, "--user=club");
 	expectComplete(fetched);
 
 	await Promise.all([dan.end("SIGTERM"), anna.end("SIGTERM")]);
@@ -122,6 +117,27 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 	const outcome = await runGimpsNode(["results", "--export", salvaged, "--all", "--user=club"], { dataDir: danDir });
 	expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`skipped the folder ${ofDan}`) });
 	expectComplete(salvaged);
+});
+
+test("an export says who has exported a proof that nobody has any more", async () => {
+	const [annaDir, danDir] = [bed.folder(), bed.folder()];
+	const key = join(bed.folder(), "club.key");
+	await runGimpsNode(["key", key], { dataDir: bed.folder() });
+	const club = ["--from", "9700", "--to", "9750", "--prove-above", "0", "--network-key", key];
+	const dan = await startNode([...club, "--data-dir", danDir, "--workers", "1", "--name=Dan"]);
+	await dan.logged("range settled");
+	const anna = await startNode([...club, "--data-dir", annaDir, `--peers=${dan.port}`]);
+	const [ofAnna, ofDan] = [join(annaDir, `node-${anna.port}`, "proofs"), join(danDir, `node-${dan.port}`, "proofs")];
+	await expect.poll(() => proofsIn(ofAnna)).toEqual(proofsIn(ofDan));
+
+	await exportTo(bed.folder(), danDir, "--to=9740");
+	await expect.poll(() => readdirSync(ofAnna).filter((name) => name.endsWith(".exported"))).toHaveLength(2);
+	for (const folder of [ofAnna, ofDan]) proofsIn(folder).forEach((name) => rmSync(join(folder, name)));
+
+	const report = await exportTo(bed.folder(), annaDir, "--all");
+	expect(report).toMatch(/skipped 2 tests from Dan .*: Dan has already exported the proof/);
+	expect(report).toMatch(/skipped 1 test from Dan \(M9749\): .*more members are online/);
+	expect(await exportTo(bed.folder(), danDir)).toMatch(/found no proof for 2 tests .*: Dan has already exported/);
 });
 
 test("a repeated export marks a proof that was fetched again, but only if the file itself was copied", async () => {
@@ -213,16 +229,19 @@ test("only what is verified is exported, each result once, and never under a wro
 		];
 		return { res64, records, file: join(node, "proofs", `${name}.proof`) };
 	};
-	const [honest, invalid, misstated, damaged, byCard, byOldCard, byOldRelease] = await Promise.all([
+	const [honest, invalid, misstated, damaged, unreadable, byCard, byOldCard, byOldRelease] = await Promise.all([
 		tested(10_007, 5),
 		tested(10_009, 5, { isFlipped: true }),
 		tested(10_037, 5),
 		tested(10_039, 5),
+		tested(10_069, 5),
 		tested(10_061, 0),
 		tested(10_067, 0),
 		tested(105_019, 5, { power: 5 }),
 	]);
 	writeFileSync(damaged.file, "cut off");
+	rmSync(unreadable.file);
+	mkdirSync(unreadable.file);
 	const program = { name: "prmers", version: "4" };
 	const cardLine = { status: "C", exponent: 10_061, worktype: "PRP-3", res64: byCard.res64.toLowerCase(), program };
 	const ben = new JournalMaker().batch([
@@ -230,7 +249,7 @@ test("only what is verified is exported, each result once, and never under a wro
 		[9_419, "F", "18839"],
 		[9_421, "F", "18843"],
 		[9_689, "L", "0000000000000000", 5],
-		...[honest, invalid, damaged, byCard, byOldCard, byOldRelease].flatMap(({ records }) => records),
+		...[honest, invalid, damaged, unreadable, byCard, byOldCard, byOldRelease].flatMap(({ records }) => records),
 		[10_037, "R", "00000000000000AB", 5],
 		misstated.records[1]!,
 		[10_061, "O", JSON.stringify(cardLine)],
@@ -267,6 +286,7 @@ test("only what is verified is exported, each result once, and never under a wro
 		/1 test from Dan \(M10061 as a prime\): a test without a proof/,
 		/2 tests from Ben \(M10009, M10037\): the proof is invalid/,
 		/1 test from Ben \(M10039\): the proof file is damaged/,
+		/1 test from Ben \(M10069\): the proof could not be checked/,
 		/2 tests from Ben \(M10067, M105019\): the journal does not record which program/,
 		/1 factor from imported lists/,
 	]) {

@@ -1,5 +1,5 @@
 // How `results --export --all` waits for a node that takes its time over a proof.
-import { renameSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ProofSource } from "../../../src/cli/export/proof-source.ts";
@@ -36,9 +36,8 @@ test("an export asks the node rarely, and tells fetching from verifying", async 
 	onTestFinished(serveChannel(nodeFolder, answer, expect.unreachable));
 	const { signal } = new AbortController();
 	const source = new ProofSource({ nodeFolder, dataDir: nodeFolder, proved: new Map(), signal });
-	expect(
-		await source.fetchIfMissing("key", 9_697, { file: path("proof"), hash: "hash", power: 3, bytes: 1 }),
-	).toBeNull();
+	const proof = { file: path("proof"), hash: "hash", power: 3, bytes: 1 };
+	expect(await source.fetch("key", 9_697, proof, () => existsSync(path("verified")))).toBeNull();
 	expect(output().match(/waiting for the node to \w+/g)).toEqual(
 		["fetch", "verify"].map((step) => `waiting for the node to ${step}`),
 	);

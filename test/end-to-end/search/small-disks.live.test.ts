@@ -1,5 +1,5 @@
 // A relay and three members with small disks live through exports and restarts, with real daemons.
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { sum } from "../../../src/common/sum.ts";
 import { hasSmallFactor } from "../../../src/search/exponents.ts";
@@ -8,6 +8,7 @@ import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import type { RunningNode } from "../../helpers/test-bed.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { test } from "../../helpers/test-with-bed.ts";
 import { primesBetween } from "../../search/primes.ts";
 
@@ -65,3 +66,46 @@ test("nothing is lost, nothing clogs, and no warning appears", { timeout: 1_800_
 	expect(made.size).toBeGreaterThan(0);
 	expect(sum(sizes)).toBeLessThanOrEqual(MAX_BYTES);
 });
+
+test.for(["--proof-disk", "disk"])(
+	"a relay whose %s is full exports all proofs, also into a new folder",
+	{ timeout: 600_000 },
+	async (limit, { bed, expect, onTestFinished, skip }) => {
+		const skipReason = limit === "disk" ? diskSkipReason() : undefined;
+		skip(skipReason !== undefined, skipReason);
+
+		const [port, key, relayDir] = [await freePorts(), join(bed.folder(), "club.key"), bed.folder()];
+		await runGimpsNode(["key", key], { dataDir: bed.folder() });
+		const range = [`--from=${EXPONENTS[0]}`, `--to=${EXPONENTS[11]}`];
+		const club = [`--network-key=${key}`, ...range, "--prove-above=0", "--double-check=0"];
+
+		// Real proofs are far larger than the database, so only they are on the small disk.
+		const disk = limit === "disk" ? await SmallDisk.open(bed.folder(), 96) : undefined;
+		onTestFinished(() => disk?.close());
+		mkdirSync(join(relayDir, `node-${port}`));
+		if (disk !== undefined) symlinkSync(disk.folderFromOutside, join(relayDir, `node-${port}`, "proofs"));
+
+		const ofRelay = ["--port", `${port}`, "--data-dir", relayDir, "--workers", "0"];
+		if (disk === undefined) ofRelay.push(`--proof-disk=${PROOF_DISK_GIB.toFixed(9)}`);
+		const relay = await bed.node([...club, ...ofRelay], { env: FAST_TIMERS });
+		const members = await Promise.all(
+			[1, 2, 3].map(() => bed.node([...club, "--workers", "1", `--peers=${port}`], { env: FAST_TIMERS })),
+		);
+		await relay.logged("proof disk full");
+		await expect.poll(() => relay.stdout.includes("range settled"), PATIENT).toBe(true);
+
+		for (let round = 0; round < ROUNDS; round++) {
+			const out = bed.folder();
+			const { code, stderr } = await runGimpsNode(["results", "--export", out, "--all"], { dataDir: relayDir });
+			expect(code, stderr).toBe(0);
+
+			const tests = readFileSync(join(out, "results.json.txt"), "utf8").match(/"status":"C"/g)!;
+			expect(stderr).not.toMatch(/skipped.*(not on this machine|already exported|damaged|not be checked)/);
+			expect(readdirSync(join(out, "proof")), stderr).toHaveLength(tests.length);
+			expect(tests.length).toBeGreaterThan(8);
+		}
+
+		expect((await relay.state()).hunt!.warnings.join()).not.toContain("no room");
+		await Promise.all([relay, ...members].map((node) => node.end("SIGTERM")));
+	},
+);

@@ -193,16 +193,18 @@ test("a club's full relay only passes proofs on and says so once, but still fetc
 	files.readPiece(1, third.hash, 0);
 	expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 
-	files.require(third.hash);
+	await files.holdForExport(third.hash);
 	await receive(files, undefined, 3);
 	expect(stored.hashes).toEqual(new Set([first.hash, second.hash, third.hash]));
 	for (const { hash } of [second, third]) await writeFile(join(folder, `${hash}.exported`), "");
+	await files.holdForExport();
+	expect(stored.hashes).toEqual(new Set([first.hash, second.hash]));
+	expect([...stored.exported!.keys()], "the club must still learn of it").toContain(third.hash);
+
 	const fourth = await receive(files, undefined, 4);
 	expect(stored.hashes).toEqual(new Set([first.hash, fourth.hash]));
-	expect([...stored.exported!.keys()], "the club must still learn of these").toEqual(
-		expect.arrayContaining([second.hash, third.hash]),
-	);
-	expect(events).toEqual(["proof-disk-full"]);
+	expect([...stored.exported!.keys()], "the club must still learn of it").toContain(second.hash);
+	expect(events, "it had room in between").toEqual(["proof-disk-full", "proof-disk-full"]);
 });
 
 test("a club's relay is not full of a proof that the club has exported, and that it has fetched again", async () => {
@@ -346,6 +348,35 @@ test("waiting proofs leave the disk space that a test has planned to use", skipF
 		folder = mountPoint;
 	}
 });
+
+test(
+	"a relay on a small disk acknowledges what it can keep, and reuses exported space",
+	skipFor(skipReason),
+	async () => {
+		const mountPoint = folder;
+		const disk = await SmallDisk.open(mountPoint, 256);
+		onTestFinished(() => disk.close());
+		folder = join(disk.folderFromOutside, "proofs");
+
+		const files = open({}, 1e9, { workers: 0, club: { keyOf: () => undefined } });
+		try {
+			let count = 0;
+			while (!files.isFull) expect((await receive(files, undefined, count++)).outcome).toBe("kept");
+			expect(count * CONTENT.length).toBeLessThanOrEqual(0.9 * 256 * 1_024);
+
+			for (const hash of stored.hashes) await writeFile(join(folder, `${hash}.exported`), "");
+			disk.fill();
+			await files.list();
+			expect(files.isFull).toBe(false);
+			for (let more = 0; more < 5; more++) expect((await receive(files, undefined, count++)).outcome).toBe("kept");
+			expect(stored.unexported!.size).toBe(5);
+			expect(failures).toEqual([]);
+		} finally {
+			files.close();
+			folder = mountPoint;
+		}
+	},
+);
 
 test("a proof without room is verified all the same, and is not reported as stored", async () => {
 	const files = open({}, 0);

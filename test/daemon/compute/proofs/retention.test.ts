@@ -19,7 +19,7 @@ const MARKERS = {
 	31: { exported: "", verified: "00000000000000AB" },
 };
 const FOREIGN = { 3: { waiting: "member" }, 5: { verified: "00000000000000AB" }, 7: { waiting: "stranger" } };
-const DISK = { maxBytes: 150, workers: 1, isInClub: true, freeBytes: 1e6, spareBytes: 1e6, isShortageLasting: false };
+const DISK = { maxBytes: 150, workers: 1, isInClub: true, freeBytes: 1e6, testBytes: 0, isShortageLasting: false };
 
 it.each([
 	{ files: FOREIGN, maxBytes: 200, free: 1e6, kept: [3, 5], logged: [] },
@@ -58,6 +58,7 @@ it.each([
 		isChecked: [CHECKED, 29, row.checked].includes(exponent),
 		isInUse: exponent === row.inUse,
 		isBeyondLimit: false,
+		isHeldForExport: false,
 		isFactored: exponent === row.factored,
 		holders: exponent === row.held ? ["ann"] : [],
 		isInClub: true,
@@ -76,14 +77,16 @@ it.for([
 	["acknowledge", "that displaces an exported proof", EXPORTED, {}, {}],
 	["acknowledge", "that displaces a stranger's proof", { origin: "stranger" }, {}, {}],
 	["keep", "that would displace an unexported proof", { isKeptElsewhere: true }, {}, {}],
-	["keep", "that has no room on the disk", EXPORTED, {}, { spareBytes: -1 }],
+	["keep", "that has no room on the disk", {}, { size: 50 }, { freeBytes: 60 }],
+	["acknowledge", "that displaces an exported proof on a full disk", EXPORTED, {}, { freeBytes: 20 }],
+	["keep", "that a test needs the room for", {}, { size: 50 }, { testBytes: 1e6 }],
 	["keep", "from a stranger that would displace an exported proof", EXPORTED, { kind: "stranger" }, {}],
 	["delete", "that is verified and has no room", {}, { kind: "verified" }, {}],
 	["acknowledge", "that an export requires", {}, { isRequired: true }, {}],
 	["acknowledge", "that replaces a damaged file", {}, { isReplacement: true }, {}],
-	["pass-on", "on a club's full relay", {}, { kind: "relayed" }, {}],
-	["delete", "that exceeds that relay's limit", {}, { kind: "relayed", size: 151 }, {}],
-	["delete", "on that relay's full disk", {}, { kind: "relayed" }, { spareBytes: -1 }],
+	["pass-on", "on a club's full relay", {}, { kind: "relayed" }, { workers: 0 }],
+	["delete", "that exceeds that relay's limit", {}, { kind: "relayed", size: 151 }, { workers: 0 }],
+	["delete", "on that relay's full disk", {}, { kind: "relayed" }, { workers: 0, freeBytes: 100 }],
 	["acknowledge", "on a public relay", {}, { kind: "relayed" }, { isInClub: false }],
 ] as const)("decides to %s a download %s", ([action, , ofStored, ofDownload, ofDisk]) => {
 	const stored = { origin: "member", size: 100, storedAt: 0, ...ofStored } as ProofFacts;
@@ -97,6 +100,8 @@ it.for([
 it.for([
 	[true, "a club's relay", {}, {}],
 	[false, "a relay whose proofs are exported", EXPORTED, {}],
+	[true, "a relay on a full disk", {}, { maxBytes: 1e6, freeBytes: 110 }],
+	[false, "that relay after an export", EXPORTED, { maxBytes: 1e6, freeBytes: 110 }],
 	[false, "a member with workers", {}, { workers: 1 }],
 	[false, "a public relay", {}, { isInClub: false }],
 ] as const)("warns of a full limit (%s) on %s", ([isRelayFull, , ofStored, ofDisk]) => {
