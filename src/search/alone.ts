@@ -14,9 +14,7 @@ export type SoloInput =
 
 export type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
-	/**
-	 * The search ended without a prime: a test failed, or a range without an upper bound has reached LARGEST_EXPONENT.
-	 */
+	/** The search ended without a prime: a test failed, or an unbounded range has reached LARGEST_EXPONENT. */
 	| { readonly type: "search-ended"; readonly above: number };
 
 export class SoloSearch {
@@ -36,10 +34,7 @@ export class SoloSearch {
 	/** The highest exponent that the search has tested or skipped. */
 	passedUpTo: number;
 	#candidates: Iterator<number, undefined> | null = null;
-	/**
-	 * The requested tests, by ascending exponent. Each value says whether 2^exponent - 1 is prime, and is null while the
-	 * test is running.
-	 */
+	/** Whether 2^exponent - 1 is prime for each requested test, by ascending exponent; null while it runs. */
 	readonly #tests = new Map<number, boolean | null>();
 	#outputs: SoloOutput[] = [];
 
@@ -48,6 +43,11 @@ export class SoloSearch {
 		this.#onDone = onDone;
 		this.passedUpTo = options.from - 1;
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
+	}
+
+	/** Ends the search without any test, because an earlier run has completed it. */
+	skip(): void {
+		this.isDone = true;
 	}
 
 	/** Whether the exponent is in range, but the running search has already moved past it. */
@@ -76,10 +76,7 @@ export class SoloSearch {
 		return this.#outputs;
 	}
 
-	/**
-	 * Starts or moves the search. If it moves up, the tests that are still needed keep running. If it moves down, all
-	 * tests are cancelled.
-	 */
+	/** Starts or moves the search. Moving up keeps the tests that are still needed; moving down cancels all. */
 	#start(above: number): void {
 		if (above >= this.#doneAbove && this.above === null) return;
 

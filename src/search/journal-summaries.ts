@@ -1,6 +1,5 @@
-// Summarizes each node's journal for display: its result counts, latest status and chosen name. A journal is the log in
-// which a node publishes its results, in numbered batches signed with its key. summarize() condenses one batch, and
-// JournalSummaries adds the batches up.
+// Summarizes each node's journal for display: its result counts, latest status and chosen name. summarize() condenses
+// one batch, and JournalSummaries adds the batches up.
 //
 // The name is a journal record too, so it is signed and remains known while its owner is offline. Older releases
 // forward it without reading it.

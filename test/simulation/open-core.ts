@@ -1,5 +1,7 @@
 // A core whose parts can be inspected, for the invariants that the simulator checks.
 import { Core, type CoreParts } from "../../src/search/core/core.ts";
+import type { Parts } from "../../src/search/shared/parts.ts";
+import { withParts } from "./open-search.ts";
 
 export class OpenCore extends Core {
 	readonly node;
@@ -10,6 +12,6 @@ export class OpenCore extends Core {
 		super(parts);
 		this.node = parts.node;
 		this.alone = parts.alone ?? null;
-		this.shared = parts.shared ?? null;
+		this.shared = parts.shared === undefined ? null : withParts(parts.shared as Parts);
 	}
 }

@@ -11,7 +11,7 @@ import { SimulatedProofs } from "./simulated-proofs.ts";
 import { isFactor, refutes } from "./small-factors.ts";
 import type { Connections, Host } from "./connections.ts";
 import { restoreCore, whyRetired } from "../../src/daemon/restore.ts";
-import { type CoreOptions, createParts } from "../../src/search/core/create-core.ts";
+import { type CoreOptions, createCoreParts } from "../../src/search/core/create-core.ts";
 import { type CoreDriver, createDriver, type DriverDependencies } from "../../src/search/core/create-driver.ts";
 import type { Input, Output } from "../../src/search/core/events.ts";
 import type { LinkOpened } from "../../src/protocol/events.ts";
@@ -216,7 +216,7 @@ export class SimulatedDaemon implements Host {
 		const options = this.#coreOptions();
 		const { largestTestable, isProving = false, looksUpLongTests = false } = this.options;
 		const secondsPerTest = (exponent: number): number => this.secondsPerTest(exponent);
-		const parts = createParts(options, {
+		const parts = createCoreParts(options, {
 			random: random.next,
 			challenge: () => keyOf(String(random.next())),
 			sign: (text) => signature(this.key, text),

@@ -1,6 +1,5 @@
-// Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has grown here. A
-// journal is the signed log of one key's results, and its head is its last batch. Two methods from A. Demers et al.,
-// "Epidemic Algorithms for Replicated Database Maintenance" (1987) are combined:
+// Sends the HAVE messages that tell partners how far each journal has grown here. A journal's head is its last batch.
+// Two methods from A. Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987) are combined:
 // - Gossip: new heads are announced to a few random partners soon after they change.
 // - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which reveals gaps that the
 //   gossip has left in them.
@@ -184,10 +183,7 @@ export class Announcer {
 		this.#sendHeads(partner, untrusted);
 	}
 
-	/**
-	 * Sends the checksum of all trusted journals, together with the head of this node's journal and the latest known
-	 * forks.
-	 */
+	/** Sends the checksum of all trusted journals, the head of this node's journal, and the latest forks. */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "largest" | "leases"> = {}): void {
 		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;

@@ -1,5 +1,4 @@
-// Downloads the batches that this node is missing. A journal is the signed log of one key's results, and consists of
-// numbered batches. When a partner (a peer in the shared search) announces that it has more of a journal, the key is
+// Downloads the batches that this node is missing. When a partner announces that it has more of a journal, the key is
 // queued. In each round of requests, queued journals are requested with WANT, each from a single partner. A batch that
 // arrives in a RESULT is appended only if its signature is valid and it has the hash of the previous one.
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
@@ -82,10 +81,7 @@ export class Fetcher {
 	readonly rounds = new Throttle(ROUND_TIMING);
 	/** Whether the database is working. While it is not, the fetcher requests nothing. */
 	isStorageWorking = true;
-	/**
-	 * Whether start-up is complete. Nothing is requested earlier, because new results must be compared with all stored
-	 * ones.
-	 */
+	/** Nothing is requested before start-up is complete: new results must be compared with all stored ones. */
 	isStarted = false;
 
 	constructor(dependencies: Dependencies) {
@@ -123,6 +119,11 @@ export class Fetcher {
 	#deadlineOf({ link, activeAt }: Request): number {
 		const lastSignAt = Math.max(activeAt, this.#receivingAt.get(link) ?? activeAt);
 		return Math.min(lastSignAt + WANT_TIMEOUT_MS, activeAt + SLOW_LINE_TIMEOUT_MS);
+	}
+
+	onStorageChanged(now: number, isWorking: boolean): void {
+		this.isStorageWorking = isWorking;
+		this.rounds.request(now);
 	}
 
 	onReceiving(now: number, link: number): void {
@@ -279,10 +280,7 @@ export class Fetcher {
 		return candidates[Math.floor(this.#dependencies.random() * candidates.length)];
 	}
 
-	/**
-	 * Requeues a request that the partner failed to answer, and forgets its announcement so that another partner is
-	 * asked.
-	 */
+	/** Requeues an unanswered request, and forgets the partner's announcement so that another one is asked. */
 	#fail(request: Request): void {
 		this.#dependencies.partners.get(request.link)?.heads.set(request.key, 0);
 		this.#requeue(request);
@@ -347,10 +345,7 @@ export class Fetcher {
 		this.#store(appended.filter(({ journal }) => journal !== table.own));
 	}
 
-	/**
-	 * Stores fetched batches durably. Once this node acknowledges them in a HAVE message, their author may delete its own
-	 * copy.
-	 */
+	/** Stores fetched batches durably, because their author may delete its copy once a HAVE acknowledges them. */
 	#store(appended: readonly Appended[]): void {
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
 		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: true });

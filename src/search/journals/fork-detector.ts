@@ -1,7 +1,7 @@
-// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and signed batches. If
-// it signs two different batches with the same number, its journal has forked, and these two batches are the proof.
-// This node investigates when a partner reports a fork, announces another hash for the last batch, or delivers a batch
-// that does not continue the journal. It accepts a fork only after verifying both signatures.
+// Detects forks (equivocation). If a key signs two different batches with the same number, its journal has forked, and
+// these two batches are the proof. This node investigates when a partner reports a fork, announces another hash for the
+// last batch, or delivers a batch that does not continue the journal. It accepts a fork only after verifying both
+// signatures.
 import { type Batch, batchText, byteLength } from "../batch.ts";
 import type { Fork, Partner } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
@@ -43,9 +43,7 @@ export class ForkDetector {
 		this.#dependencies.emit({ type: "send", to: [partner], payload: { msg_type: "WANT", data: [[key, seq, 1]] } });
 	}
 
-	/**
-	 * Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which are for the fetcher.
-	 */
+	/** Handles the batches of a RESULT that answer investigate(). Returns the others, which are for the fetcher. */
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		const isPair = first !== undefined && first.key === second?.key && first.seq === second.seq;

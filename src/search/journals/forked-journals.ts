@@ -1,10 +1,10 @@
-// Reads the journals (signed logs of results) that this node wrote under former keys and that have forked, so that it
-// can republish their results under its current key. A journal forks when two different batches of results are signed
-// with the same sequence number. Other nodes then ignore the whole journal, although the usual cause is harmless: a
-// restored backup, or a copied data folder.
+// Reads the journals that this node wrote under former keys and that have forked, so that it can republish their
+// results under its current key. A journal forks when two different batches of results are signed with the same
+// sequence number. Other nodes then ignore the whole journal, although the usual cause is harmless: a restored backup,
+// or a copied data folder.
 //
-// The database has one version ("branch") of such a journal, and peers ("partners") may have others. A peer's branch is
-// read backwards from its last batch, until it joins a branch that was read before. Progress is not stored: every start
+// The database has one version ("branch") of such a journal, and partners may have others. A peer's branch is read
+// backwards from its last batch, until it joins a branch that was read before. Progress is not stored: every start
 // repeats the process, so no result is lost after a crash or when a peer returns months later.
 import type { Batch } from "../batch.ts";
 import { MAX_BATCHES_PER_WANT, WANT_TIMEOUT_MS } from "../limits.ts";
@@ -20,9 +20,7 @@ const MAX_TIMEOUTS = 3;
 interface Download {
 	readonly key: string;
 	readonly partner: PartnerState;
-	/**
-	 * The number of the highest missing batch. `hash` is its expected hash, which is unknown for the branch's last batch.
-	 */
+	/** The number of the highest missing batch. Its expected `hash` is unknown for the branch's last batch. */
 	seq: number;
 	hash?: string;
 	headHash?: string;

@@ -11,9 +11,7 @@ import type { Common } from "./dependencies.ts";
 
 /** How long partners get to report this node's journal head, counted from the first partner's greeting. */
 const ANSWER_MS = 2_000;
-/**
- * How long to wait for a batch that a peer has announced but may never deliver. It is long enough to ask a second peer.
- */
+/** The wait for a batch that a peer has announced but may never deliver: long enough to ask a second peer. */
 const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
 const POLL_INTERVAL_MS = 250;
 

@@ -1,6 +1,5 @@
-// The index of all journals. A journal is the signed append-only log of one key's results, and consists of numbered
-// batches, which are in the database. The table holds each journal's last batch number and hash, size, and trust level.
-// It gives each key a small number (this node's is 0), and tracks quotas.
+// The index of all journals, whose batches are in the database. It holds each journal's last batch number and hash,
+// size, and trust level. It gives each key a small number (this node's is 0), and tracks quotas.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
@@ -165,10 +164,7 @@ export class JournalTable {
 		return this.hasRoom(now, key) && this.isNew(key, seq);
 	}
 
-	/**
-	 * Whether batch `seq` is newer than anything that this node has evicted from the key's journal. Always false if `seq`
-	 * is 0.
-	 */
+	/** Whether batch `seq` is newer than anything evicted from the key's journal. Always false if `seq` is 0. */
 	isNew(key: string, seq: number): boolean {
 		return seq > (this.#deleted.get(key)?.seq ?? 0);
 	}
@@ -219,10 +215,7 @@ export class JournalTable {
 	}
 }
 
-/**
- * What one journal adds to the checksum of all trusted journals. It has 32 bits, so that the sum over all journals
- * stays exact.
- */
+/** One journal's term in the checksum of all trusted journals. It has 32 bits, so that the sum stays exact. */
 function checksumOf({ seq, hash }: Journal): number {
 	return seq === 0 ? 0 : fnv1a(hash);
 }

@@ -1,8 +1,7 @@
-// Replicates the journals of all keys. A journal is the signed append-only log in which a node publishes its results.
-// It consists of numbered batches of records, each with the hash of the previous batch. Partners (peers in the shared
-// search) announce batches with HAVE, request them with WANT, and deliver them with RESULT. A key that signs two
-// different batches with the same number has forked its journal, and the two batches prove it. This class connects the
-// parts that do all this. It does not evaluate records: SharedSearch does, and reports back which keys it trusts.
+// Replicates the journals of all keys. Partners announce batches with HAVE, request them with WANT, and deliver them
+// with RESULT. A key that signs two different batches with the same number has forked its journal, and the two batches
+// prove it. This class connects the parts that do all this. It does not evaluate records: SharedSearch does, and
+// reports back which keys it trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
 import {
@@ -148,10 +147,7 @@ export class Journals {
 		return Number.isFinite(this.#lastPartner.leftAt);
 	}
 
-	/**
-	 * Gives the last partner another RECONNECT_MS to reconnect, because it could not reach this node while the node was
-	 * asleep.
-	 */
+	/** Gives the last partner another RECONNECT_MS, because it could not reach this node while that was asleep. */
 	waitForLastPartner(now: number): void {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
@@ -266,10 +262,7 @@ export class Journals {
 		if (level === "trusted" && this.partners.withBatch(key, seq + 1).length > 0) this.fetcher.enqueue(key);
 	}
 
-	/**
-	 * Returns the journal of a key that has signed a lease. Creates an empty one if necessary; undefined if there is no
-	 * room for it.
-	 */
+	/** Returns the journal of a key that has signed a lease, created if necessary; undefined if there is no room. */
 	admit(now: number, key: string): Journal | undefined {
 		this.#makeRoom(now, 1, 0);
 		return this.table.admit(now, key);

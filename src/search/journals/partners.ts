@@ -1,6 +1,5 @@
-// The partners of this node, which are the peers that take part in the shared search, and how much each of them has of
-// every journal. A journal is the signed log of one key's results, and consists of numbered batches. Partners report
-// the last batch that they have, its head, in HAVE messages.
+// The partners of this node, and how much each of them has of every journal. Partners report the last batch that they
+// have, its head, in HAVE messages.
 import { MAX_LEGACY_EXPONENT } from "../../protocol/limits.ts";
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
@@ -19,9 +18,7 @@ export interface PartnerState extends Partner {
 	isActive: boolean;
 	/** The largest exponent that the peer accepts in a lease. */
 	largestExponent: number;
-	/**
-	 * The latest checksum of all trusted journals received from the partner. `sentChecksum` is the latest one sent to it.
-	 */
+	/** The partner's latest checksum of all trusted journals. `sentChecksum` is the latest one sent to it. */
 	checksum?: number | undefined;
 	sentChecksum?: number;
 	/**
@@ -29,9 +26,7 @@ export interface PartnerState extends Partner {
 	 * journal, batches sent to the peer count too.
 	 */
 	readonly heads: Heads;
-	/**
-	 * The number of the last batch of this node's journal that the partner has acknowledged, and has therefore evaluated.
-	 */
+	/** The number of this node's last batch that the partner has acknowledged, and has therefore evaluated. */
 	confirmedSeq: number;
 	/** The journal heads (last batch numbers) that this node has announced to the partner. */
 	readonly announcedHeads: Heads;

@@ -1,7 +1,7 @@
-// Recovers this node's journal (the signed log of its results) after its database was lost or damaged. Peers may hold
-// batches of the journal that the node no longer has. If it signed another batch with one of their numbers, that would
-// count as a fork, and nobody would trust its key again. So the node signs no batch until it has fetched its journal
-// back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
+// Recovers this node's journal after its database was lost or damaged. Peers may hold batches of the journal that the
+// node no longer has. If it signed another batch with one of their numbers, that would count as a fork, and nobody
+// would trust its key again. So the node signs no batch until it has fetched its journal back and no peer has delivered
+// more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 

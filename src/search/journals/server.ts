@@ -1,7 +1,7 @@
-// Answers the requests of partners (peers in the shared search): for batches of signed results, for the two batches
-// that prove a fork of a journal, and for pieces of the proof files of PRP tests. Partners are served round-robin, one
-// message at a time, and a link gets its next message only after it has sent the previous one. A rate limit for all
-// partners together keeps endless requests from slowing down this node's own work.
+// Answers the requests of partners: for batches of signed results, for the two batches that prove a fork of a journal,
+// and for pieces of the proof files of PRP tests. Partners are served round-robin, one message at a time, and a link
+// gets its next message only after it has sent the previous one. A rate limit for all partners together keeps endless
+// requests from slowing down this node's own work.
 import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
 import type { BatchesRead, Partner } from "../shared/events.ts";

@@ -1,8 +1,8 @@
-// Writes this node's journal, the signed append-only log of its results. Records are collected for up to a few seconds
-// and then signed as one batch, which contains the hash of the previous batch. A batch is stored durably before it is
-// announced, so that a crash cannot make the node sign two different batches with the same number. Other nodes would
-// take that for a fork and reject the key. Users can read a record as soon as it is stored, signed or not, so its
-// timestamp is fixed when it is first stored.
+// Writes this node's journal. Records are collected for up to a few seconds and then signed as one batch, which
+// contains the hash of the previous batch. A batch is stored durably before it is announced, so that a crash cannot
+// make the node sign two different batches with the same number. Other nodes would take that for a fork and reject the
+// key. Users can read a record as soon as it is stored, signed or not, so its timestamp is fixed when it is first
+// stored.
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
 import { type EncodedRecord, isEncodedRecord } from "../../protocol/messages/shared.ts";
@@ -28,10 +28,7 @@ interface Dependencies extends Pick<
 
 interface Pending {
 	readonly record: EncodedRecord;
-	/**
-	 * The timestamp under which the record will be published, in Unix seconds; undefined until the record is first
-	 * stored.
-	 */
+	/** The time under which the record will be published, in Unix seconds; undefined until it is first stored. */
 	time: number | undefined;
 }
 
@@ -149,18 +146,13 @@ export class Writer {
 		onJournalChanged(now, own);
 	}
 
-	/**
-	 * Stores the pending records unsigned, so that they survive a restart. The node may then write them under a new key.
-	 */
+	/** Stores the pending records unsigned, so that they survive a restart, possibly with a new key. */
 	#savePending(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
 		if (!this.isSaved) this.#dependencies.emit({ type: "store", change: this.#markSaved(now), isDurable: true });
 	}
 
-	/**
-	 * Timestamps the pending records that have no time yet, and returns the database change that stores all pending
-	 * records.
-	 */
+	/** Timestamps the pending records that have no time yet, and returns the change that stores them all. */
 	#markSaved(now: number): SearchChange {
 		for (const pending of this.#pending) pending.time = this.#timeOf(now, pending);
 		this.#saved = [...this.#pending];

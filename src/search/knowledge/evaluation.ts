@@ -1,6 +1,5 @@
-// Decides the state of one exponent from the results that nodes have published for it. A result is a factor or the
-// residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key of its node. All correct tests of one
-// kind give the same residue. The first rule that applies decides:
+// Decides the state of one exponent from the results that nodes have published for it. All correct tests of one kind
+// give the same residue. The first rule that applies decides:
 // 1. A factor is certain. So is a residue whose proof this node has checked, or which its own test has reproduced. A
 //    key is wrong if, and only if, it contradicts a certain result.
 // 2. The residue with the most trusted keys, if these are at least two, is the "majority" and counts. But anybody can
@@ -24,10 +23,7 @@ export interface Evaluator {
 	readonly isRepeated: (exponent: number, entry: Entry) => boolean;
 }
 
-/**
- * Whether the residue, whose two halves are `high` and `low`, indicates a prime: 0 for a Lucas-Lehmer test, 1 for a PRP
- * test.
- */
+/** Whether the residue with the halves `high` and `low` indicates a prime: 0 for an LL test, 1 for a PRP test. */
 export function isPrimeEntry({ kind, high, low }: Pick<Entry, "kind" | "high" | "low">): boolean {
 	return kind !== FACTOR && high === 0 && low === (kind === LL ? 0 : 1);
 }
@@ -106,10 +102,7 @@ export function disputeOf(exponent: number, residues: readonly Entry[], evaluato
 	return keysOf(involved).length > 2 ? "many-trusted" : "two-trusted";
 }
 
-/**
- * Returns the most common residue, provided that at least two nodes have published it and there is no tie; otherwise
- * undefined.
- */
+/** The most common residue; undefined if fewer than two keys have published it, or if there is a tie. */
 function majorityOf(residues: readonly Entry[]): Entry | undefined {
 	if (residues.length < 2) return undefined;
 	// Group equal residues. No key appears twice in a group, so a group's size is the number of nodes that agree.

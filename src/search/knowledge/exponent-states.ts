@@ -82,10 +82,7 @@ export class Chunk {
 		if (state === UNCHECKED) this.#checked = null;
 	}
 
-	/**
-	 * Looks for small factors of each UNCHECKED exponent in the interval, at about 2 us each. Returns how many exponents
-	 * it examined.
-	 */
+	/** Looks for small factors of each UNCHECKED exponent in the interval (2 us each). Returns how many it tried. */
 	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
 		if (count === 0 || (this.#checked?.start === start && this.#checked.end === end)) return 0;
@@ -138,10 +135,7 @@ export class ExponentStates {
 		return chunk?.states[chunk.index(exponent)];
 	}
 
-	/**
-	 * The state in readable form. Unlike state(), this checks the exponent for small factors if that has not been done
-	 * yet.
-	 */
+	/** The state in readable form. Unlike state(), this first looks for small factors if the exponent is UNCHECKED. */
 	nameOf(exponent: number): State {
 		const state = this.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
 		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;

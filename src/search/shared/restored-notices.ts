@@ -7,10 +7,7 @@ import { MAX_RESERVATIONS_PER_KEY } from "./work/reservations.ts";
 export const MAX_RESTORED_NOTICES = 131_072;
 
 export class RestoredNotices {
-	/**
-	 * Each key's notices, oldest first. Indexed by public key, because a journal's number may be reassigned during
-	 * loading.
-	 */
+	/** Each key's notices, oldest first. A key's number may be reassigned during loading, so it is not used here. */
 	readonly byKey = new Map<string, Notice[]>();
 	readonly #trustedKeys: ReadonlySet<string>;
 	#count = 0;

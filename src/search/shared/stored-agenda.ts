@@ -5,10 +5,7 @@ import type { ResidueRecord } from "../record.ts";
 
 export interface StoredAgenda {
 	readonly tests: readonly BegunTest[];
-	/**
-	 * The work that this node has lost since its last result by leaving its tests to other nodes, as a fraction of one
-	 * test (begun-tests.ts).
-	 */
+	/** BegunTests.lostShare: the work lost by leaving tests to other nodes, as a fraction of one test. */
 	readonly lostShare: number;
 	/** The exponents whose tests the user has dropped. */
 	readonly dropped?: readonly number[] | undefined;
@@ -19,10 +16,7 @@ export interface StoredAgenda {
 	 */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
-	/**
-	 * The state of DoubleChecks (double-checks.ts): its `coveredResidues` is stored here, and its `final` in
-	 * `finalChecks`.
-	 */
+	/** `coveredResidues` and `finalChecks` are the state of DoubleChecks (double-checks.ts). */
 	readonly coveredResidues?: number | undefined;
 	readonly finalChecks?: readonly number[] | undefined;
 	/** The open disputes, with their times in Unix milliseconds. */

@@ -2,7 +2,7 @@
 // claims that it gives a prime.
 import { expect, it } from "vitest";
 import type { SharedInput, SharedOutput } from "../../../src/search/shared/events.ts";
-import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
+import { openSearch } from "../../simulation/open-search.ts";
 
 const FINDER = "finder";
 const FIRST_BATCH = { key: FINDER, seq: 1, hash: "first page", bytes: 500 };
@@ -11,7 +11,7 @@ const PARTNER = { link: 1, peer: 1 };
 /** A node with one worker that trusts the finder and knows the first batch of its journal. */
 function newNode(): (input: SharedInput) => SharedOutput[] {
 	const options = { key: "own", from: 110_000, to: 120_000, workers: 1, testsAtOnce: 1, doubleCheck: 0 };
-	const search = new SharedSearch(options, {
+	const search = openSearch(options, {
 		random: () => 0.5,
 		sign: () => "",
 		hash: () => "",

@@ -1,5 +1,5 @@
-// Consequences lists what has changed because of new test results: which exponents need no more tests, which signing
-// keys have become trusted or rejected, and which primes were verified. evidence.ts and review.ts fill it in, and
+// Consequences lists what has changed because of new test results: which exponents need no more tests, which keys have
+// become trusted or rejected, and which primes were verified. evidence.ts and review.ts fill it in, and
 // result-handler.ts acts on it.
 
 interface VerifiedPrime {
@@ -21,10 +21,7 @@ export class Consequences {
 	readonly trusted: number[] = [];
 	readonly rejected: number[] = [];
 	readonly primes: VerifiedPrime[] = [];
-	/**
-	 * How many of the results were new to this node. A result from another key counts only if it is the first one for its
-	 * exponent.
-	 */
+	/** How many results were new to this node. Another key's counts only if it is the first for its exponent. */
 	newResults = 0;
 	/** Set if this node's new result contradicts another key's. The result is then written to the journal immediately. */
 	isEvidence = false;

@@ -1,7 +1,7 @@
-// The rate limiter that checks.ts applies to checks (repeated tests of other nodes' results) that untrusted keys can
-// trigger. Signing keys cost nothing to create, so anybody can endlessly claim primes, contradict results or ask to be
-// trusted. Each check blocks further checks of its kind for its own duration plus PAUSE_FACTOR times as long. Each kind
-// has its own limit, so that a flood of one does not delay the others.
+// The rate limiter that checks.ts applies to checks that untrusted keys can trigger. Keys cost nothing to create, so
+// anybody can endlessly claim primes, contradict results or ask to be trusted. Each check blocks further checks of its
+// kind for its own duration plus PAUSE_FACTOR times as long. Each kind has its own limit, so that a flood of one does
+// not delay the others.
 import { PAUSE_FACTOR } from "../../limits.ts";
 
 export type MeteredKind = "prime" | "dispute" | "untrusted";
@@ -29,9 +29,7 @@ export class Gate {
 		this.#charges.push({ kind, exponent, until: now + closedMs(seconds) });
 	}
 
-	/**
-	 * Shortens the rate-limit pause that the exponent's check caused, as if that check started now and took `seconds`.
-	 */
+	/** Shortens the pause that the exponent's check caused, as if that check started now and took `seconds`. */
 	refund(now: number, kind: MeteredKind, exponent: number | null, seconds: number): void {
 		for (const charge of this.#charges) {
 			const isMeant = charge.kind === kind && (charge.exponent === exponent || charge.exponent === null);

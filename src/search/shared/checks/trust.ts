@@ -1,10 +1,9 @@
 // Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms a result of another
 // key by publishing the same residue for the exponent, and a key with CONFIRMATIONS_FOR_TRUST confirmed results becomes
 // trusted. A key that is caught lying is rejected, and its confirmations no longer count. review.ts reports agreements
-// and lies. Keys are given by the numbers of their journals (journals/journal-table.ts).
+// and lies.
 //
-// A "key" stands for the node that signs with it, and a residue is the final value of a primality test. The number of
-// trusted keys is limited, and the limit rises with each result that this node checks itself.
+// The number of trusted keys is limited, and the limit rises with each result that this node checks itself.
 import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../../limits.ts";
 import type { TrustLevel } from "../events.ts";
 
@@ -40,12 +39,20 @@ export class Trust {
 	readonly #roots = new Set([OWN]);
 	/** For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the same residue. */
 	readonly #agreements = new Map<number, Map<number, number[]>>();
-	/** Whether the lists of trusted and rejected keys have to be stored again. */
-	isDirty = false;
+	#isDirty = false;
 	readonly #maxTrustedKeys: number;
 
 	constructor(journalCapacity = MAX_JOURNALS) {
 		this.#maxTrustedKeys = MAX_TRUSTED_FRACTION * journalCapacity;
+	}
+
+	/** Whether the lists of trusted and rejected keys have to be stored again. */
+	get isDirty(): boolean {
+		return this.#isDirty;
+	}
+
+	onStored(): void {
+		this.#isDirty = false;
 	}
 
 	levelOf(key: number): TrustLevel {
@@ -82,10 +89,7 @@ export class Trust {
 		return [...this.#rejected];
 	}
 
-	/**
-	 * The number of the key's results that trusted keys have confirmed. For a key in `#waiting`, returns one less than is
-	 * needed for trust.
-	 */
+	/** How many of the key's results trusted keys have confirmed; one too few for trust if it is in `#waiting`. */
 	confirmed(key: number): number {
 		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.confirmedExponents(key).size;
 	}
@@ -155,7 +159,7 @@ export class Trust {
 			}
 
 			this.#trusted.add(key);
-			this.isDirty = true;
+			this.#isDirty = true;
 			trusted.push(key);
 			for (const other of this.#agreementsOf(key).keys()) queue.push(other);
 		}
@@ -173,6 +177,7 @@ export class Trust {
 	 * key is already rejected, or if the limit on trusted keys is reached.
 	 */
 	trustUnchecked(key: number): boolean {
+		this.#isDirty ||= this.isUntrusted(key);
 		if (this.#trusted.size < this.#maxTrustedKeys && this.restore(key)) this.#roots.add(key);
 		return this.isTrusted(key);
 	}
@@ -195,7 +200,7 @@ export class Trust {
 
 		this.#rejected.add(key);
 		this.#waiting.delete(key);
-		this.isDirty = true;
+		this.#isDirty = true;
 		if (!this.#trusted.has(key)) return [];
 
 		const trustedBefore = this.#trusted;
@@ -219,7 +224,7 @@ export class Trust {
 	forget(key: number): void {
 		this.#rejected.delete(key);
 		this.#waiting.delete(key);
-		this.isDirty = true;
+		this.#isDirty = true;
 		for (const other of this.#agreementsOf(key).keys()) this.#agreementsOf(other).delete(key);
 		this.#agreements.delete(key);
 	}

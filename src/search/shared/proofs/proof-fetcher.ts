@@ -1,8 +1,8 @@
-// Downloads proof files from partners (peers in the shared search), for proofs.ts and proof-collector.ts. Several files
-// can be downloaded at the same time, each piece by piece from one partner, at a rate that the link's limit allows. If
-// that partner lacks the file, leaves or is too slow, the download continues from the same byte with the next one, or
-// in a later attempt. The pieces go straight to the disk. A complete file with the right hash is stored before it is
-// verified, if there is room, and all partners then get a receipt.
+// Downloads proof files from partners, for proofs.ts and proof-collector.ts. Several files can be downloaded at the
+// same time, each piece by piece from one partner, at a rate that the link's limit allows. If that partner lacks the
+// file, leaves or is too slow, the download continues from the same byte with the next one, or in a later attempt. The
+// pieces go straight to the disk. A complete file with the right hash is stored before it is verified, if there is
+// room, and all partners then get a receipt.
 import type { Journals } from "../../journals/journals.ts";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
 import { base64Length, type ProofPiece, type PublishedProof } from "../../payloads.ts";

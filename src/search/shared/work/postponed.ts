@@ -3,7 +3,7 @@
 // unnecessary. An unresolved exponent is postponed only once, so that new keys cannot delay its test forever.
 import { isLongTest } from "../../limits.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
-import type { Postponement } from "../stored-agenda.ts";
+import type { Postponement, StoredAgenda } from "../stored-agenda.ts";
 
 /**
  * When an untrusted key publishes a residue, this node postpones its own test of the exponent for this time plus the
@@ -72,8 +72,8 @@ export class Postponed {
 	}
 
 	/** Restores the deadlines of an earlier run. Call this before the stored results are added. */
-	restore(stored: readonly Postponement[]): void {
-		this.#restored = new Map(stored.map(({ exponent, until }) => [exponent, until]));
+	restore({ postponed = [] }: Pick<StoredAgenda, "postponed">): void {
+		this.#restored = new Map(postponed.map(({ exponent, until }) => [exponent, until]));
 	}
 
 	/** Whether the exponent's test is still postponed. An entry stays in the map after its deadline. */
@@ -106,10 +106,7 @@ export class Postponed {
 		}
 	}
 
-	/**
-	 * Ends the postponements that this key caused. The entries remain, so that no other key can postpone the exponents
-	 * again.
-	 */
+	/** Ends the key's postponements. The entries remain, so that no other key can postpone the exponents again. */
 	cancel(key: number, exponents: Iterable<number>): void {
 		this.#countByKey.delete(key);
 		for (const exponent of exponents) {
