@@ -76,8 +76,11 @@ test.for(["--proof-disk", "disk"])(
 
 		const [port, key, relayDir] = [await freePorts(), join(bed.folder(), "club.key"), bed.folder()];
 		await runGimpsNode(["key", key], { dataDir: bed.folder() });
-		const range = [`--from=${EXPONENTS[0]}`, `--to=${EXPONENTS[11]}`];
-		const club = [`--network-key=${key}`, ...range, "--prove-above=0", "--double-check=0"];
+		const range = (first: number, count: number) => [
+			`--from=${EXPONENTS[first]}`,
+			`--to=${EXPONENTS[first + count - 1]}`,
+		];
+		const club = [`--network-key=${key}`, "--prove-above=0", "--double-check=0"];
 
 		// Real proofs are far larger than the database, so only they are on the small disk.
 		const disk = limit === "disk" ? await SmallDisk.open(bed.folder(), 96) : undefined;
@@ -85,11 +88,13 @@ test.for(["--proof-disk", "disk"])(
 		mkdirSync(join(relayDir, `node-${port}`));
 		if (disk !== undefined) symlinkSync(disk.folderFromOutside, join(relayDir, `node-${port}`, "proofs"));
 
-		const ofRelay = ["--port", `${port}`, "--data-dir", relayDir, "--workers", "0"];
+		const ofRelay = [...range(0, 30), "--port", `${port}`, "--data-dir", relayDir, "--workers", "0"];
 		if (disk === undefined) ofRelay.push(`--proof-disk=${PROOF_DISK_GIB.toFixed(9)}`);
 		const relay = await bed.node([...club, ...ofRelay], { env: FAST_TIMERS });
 		const members = await Promise.all(
-			[1, 2, 3].map(() => bed.node([...club, "--workers", "1", `--peers=${port}`], { env: FAST_TIMERS })),
+			[0, 10, 20].map((first) =>
+				bed.node([...club, ...range(first, 10), "--workers", "1", `--peers=${port}`], { env: FAST_TIMERS }),
+			),
 		);
 		await relay.logged("proof disk full");
 		await expect.poll(() => relay.stdout.includes("range settled"), PATIENT).toBe(true);
@@ -102,7 +107,7 @@ test.for(["--proof-disk", "disk"])(
 			const tests = readFileSync(join(out, "results.json.txt"), "utf8").match(/"status":"C"/g)!;
 			expect(stderr).not.toMatch(/skipped.*(not on this machine|already exported|damaged|not be checked)/);
 			expect(readdirSync(join(out, "proof")), stderr).toHaveLength(tests.length);
-			expect(tests.length).toBeGreaterThan(8);
+			expect(tests.length).toBeGreaterThan(12);
 		}
 
 		expect((await relay.state()).hunt!.warnings.join()).not.toContain("no room");

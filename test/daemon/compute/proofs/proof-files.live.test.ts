@@ -194,6 +194,7 @@ test("a club's full relay only passes proofs on and says so once, but still fetc
 	expect(await nextInput()).toMatchObject({ bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES) });
 
 	await files.holdForExport(third.hash);
+	files.require(third.hash);
 	await receive(files, undefined, 3);
 	expect(stored.hashes).toEqual(new Set([first.hash, second.hash, third.hash]));
 	for (const { hash } of [second, third]) await writeFile(join(folder, `${hash}.exported`), "");
@@ -205,6 +206,16 @@ test("a club's full relay only passes proofs on and says so once, but still fetc
 	expect(stored.hashes).toEqual(new Set([first.hash, fourth.hash]));
 	expect([...stored.exported!.keys()], "the club must still learn of it").toContain(second.hash);
 	expect(events, "it had room in between").toEqual(["proof-disk-full", "proof-disk-full"]);
+});
+
+test("a stored proof that is being exported again outlasts the proofs that are collected meanwhile", async () => {
+	const files = open({}, 1.5 * CONTENT.length, { workers: 0, club: { keyOf: () => undefined } });
+	const old = await receive(files, undefined, 1);
+	await writeFile(join(folder, `${old.hash}.exported`), "");
+	await files.holdForExport(old.hash);
+
+	const collected = await receive(files, undefined, 2);
+	expect(stored.hashes).toEqual(new Set([old.hash, collected.hash]));
 });
 
 test("a club's relay is not full of a proof that the club has exported, and that it has fetched again", async () => {
