@@ -209,7 +209,7 @@ describe("gimps-node results", () => {
 		await database.write({ batches: [one.batch([[10_067, "F", "1234567"]])] });
 
 		const first = await results("--data-dir", folder, "--export", out, "--user", "me");
-		expect(first.stderr).toMatch(/^M10037: .* no proof\nadded 3 results and 1 proof/);
+		expect(first.stderr).toMatch(/^M10037: .* no proof\nfound no proof for 1 test .*\nadded 3 results and 1 proof/m);
 
 		const written = readFileSync(join(out, "results.json.txt"), "utf8");
 		expect(JSON.parse(`[${written.trim().split("\n").join()}]`)).toMatchObject([
