@@ -31,10 +31,11 @@ export type Clock = "processor" | "real";
 
 export class TimeLimit {
 	readonly interruptBuffer = Object.defineProperty({}, 0, { get: () => this.#poll(), set: () => {} }) as Int32Array;
+	/** Whether the code has been interrupted since start(). */
+	isOver = false;
 	readonly #dependencies: TimeLimitDependencies;
 	#workClock: (() => number) | undefined;
 	#remainingMs = Infinity;
-	#isOver = false;
 	#readAt = 0;
 
 	constructor(dependencies: TimeLimitDependencies) {
@@ -45,18 +46,18 @@ export class TimeLimit {
 		const { now, readUsage } = this.#dependencies;
 		this.#workClock = clock === "processor" && readUsage !== undefined ? startWorkClock(readUsage, now) : undefined;
 		this.#remainingMs = timeoutMs;
-		this.#isOver = false;
+		this.isOver = false;
 		this.#readAt = now();
 	}
 
 	/** Answers Pyodide's poll for a signal: SIGINT if the time is up, otherwise 0. */
 	#poll(): number {
 		this.#remainingMs -= this.#elapsedMs();
-		if (!this.#isOver) this.#dependencies.onBusy?.();
+		if (!this.isOver) this.#dependencies.onBusy?.();
 		if (this.#remainingMs > 0) return 0;
 
 		this.#remainingMs = REPEAT_AFTER_MS;
-		this.#isOver = true;
+		this.isOver = true;
 		return SIGINT;
 	}
 

@@ -6,9 +6,7 @@
 import { asPrimes, type Case, controlOf, isDuplicate } from "./cases.ts";
 import { effectsOf } from "./expectations.ts";
 import type { RuleId } from "./rules.ts";
-import { breaks, hasThrown, type Trial } from "./trial.ts";
-
-type Run = (testCase: Case) => Trial;
+import { breaks, hasThrown, type Run, type Trial } from "./trial.ts";
 
 export class Attribution {
 	/** The trials, each without the violations that a more basic rule explains. */

@@ -37,10 +37,19 @@ const B = FIRST_ID + 2;
 const C = FIRST_ID + 3;
 const STRANGER = FIRST_ID + 4;
 
-/** The exponents of the cases. They are small, because a solution may test each prime, even by trial division. */
+/** The exponents of most cases. They are small, because a solution may test each prime, even by trial division. */
 const SMALL = 3;
 const USUAL = 13;
 const LARGE = 17;
+/**
+ * Exponents that real nodes reach within minutes, each with the one before it. 2^p overflows an integer at the first,
+ * and a double at the second. Code that tests the prime may run out of time on one, and is then spared the later ones.
+ */
+export const LARGE_EXPONENTS: ReadonlyMap<number, number> = new Map([
+	[127, 107],
+	[2_203, 1_279],
+	[11_213, 9_941],
+]);
 /** The msg_id of most messages. */
 const USUAL_ID = 7;
 
@@ -120,6 +129,9 @@ function firstMessages(id: number): Case[] {
 			peers: [A, C, STRANGER, STRANGER + 1, STRANGER + 2],
 		}),
 		simplest("pong", ping(A, id), { id: B, peers: [YOU, A] }),
+		...[...LARGE_EXPONENTS].map(([data, before]) =>
+			unlike(aPrime, `with data ${USUAL}, but not with data ${data}`, { input: prime({ data }), ...knowing(before) }),
+		),
 	];
 }
 
@@ -213,7 +225,7 @@ export function asPrimes({ rule, input, earlier }: Case): Case {
 	});
 }
 
-export function isDuplicate(message: Message, { earlier }: Case): boolean {
+export function isDuplicate(message: Message, { earlier }: Pick<Case, "earlier">): boolean {
 	return earlier.some((other) => other.msg_originator === message.msg_originator && other.msg_id === message.msg_id);
 }
 

@@ -1,12 +1,12 @@
 // Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For the rule to work on
 // next, it keeps the simplest call that breaks it.
 import { Attribution } from "./attribution.ts";
-import { type Case, casesFor } from "./cases.ts";
+import { type Case, casesFor, LARGE_EXPONENTS } from "./cases.ts";
 import { violationsOf } from "./expectations.ts";
 import type { Code } from "./languages.ts";
 import type { Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
-import { breaks, hasThrown, passes, runCase, type Trial } from "./trial.ts";
+import { breaks, caseRunner, hasThrown, passes, type Run, type Trial } from "./trial.ts";
 
 /** The call that shows why a rule fails. */
 export interface Evidence extends Trial {
@@ -24,8 +24,8 @@ export interface Verdict {
 export function checkRules(program: Program, source: Code): Verdict {
 	const { routines = {} } = program.respond;
 	const cases = casesFor(source).filter(({ input }) => typeof input !== "string" || input in routines);
-	const run = (testCase: Case): Trial => runCase(testCase, program, source.language);
-	const attribution = new Attribution(cases.map(run), run);
+	const run = caseRunner(program, source.language);
+	const attribution = new Attribution(runAll(cases, run, program), run);
 	const { trials } = attribution;
 	const statuses = {} as Record<RuleId, Status>;
 	const failures = new Map<RuleId, Trial>();
@@ -50,6 +50,22 @@ export function checkRules(program: Program, source: Code): Verdict {
 	const isConfirmed = trials.some((other) => other.testCase === contrast?.simpler && passes(other, rule));
 	const violations = trial.violations.filter((violation) => statuses[violation.rule] !== "holds");
 	return { statuses, evidence: { ...trial, violations, rule, contrast: isConfirmed ? contrast!.text : "" } };
+}
+
+/** Runs the cases. Those with a large exponent are omitted from the first one on which the code runs out of time. */
+function runAll(cases: readonly Case[], run: Run, program: Program): Trial[] {
+	let isTooSlow = false;
+	return cases.flatMap((testCase) => {
+		const exponent = typeof testCase.input === "string" ? null : testCase.input.data;
+		if (exponent === null || !LARGE_EXPONENTS.has(exponent)) return run(testCase);
+
+		isTooSlow ||= program.timedOut !== null || program.stoppedKinds.includes(String(exponent));
+		if (isTooSlow) return [];
+
+		const trial = run(testCase);
+		isTooSlow = program.forgiveTimeout();
+		return isTooSlow ? [] : trial;
+	});
 }
 
 /**

@@ -61,6 +61,12 @@ export function splitError(reason: string): { readonly summary: string; readonly
 	return { summary: subject + rest.replace(/bad-field (\w+)/, "its $1 is missing or wrong"), value };
 }
 
+/** Says that a call never returns. A routine has no message type, and `name` is "" while the file is loading. */
+export function describeHang(name: string, messageType: string): string {
+	if (name === "") return "The file never finishes loading.";
+	return messageType === "" ? `${name} never returns.` : `The function never returns when it gets a ${messageType}.`;
+}
+
 /** The advice for code that ran out of time while it handled a message of this type, if any. */
 export function adviceOnHang(messageType: string | undefined): string {
 	const loop = "Look for a loop whose condition never becomes false.";

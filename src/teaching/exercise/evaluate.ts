@@ -13,6 +13,7 @@ import { type CallInput, type CallObserver, type CallRecord, type CodeError, cod
 import { findRepair, type Repair } from "./repair.ts";
 import { type Grade, gradeOf } from "./rules.ts";
 import { emptyTrace, type Trace } from "./trace.ts";
+import { START_UP_BUDGET_MS } from "./trial.ts";
 
 interface Run {
 	readonly trace: Trace;
@@ -58,9 +59,12 @@ export interface Evaluation extends Code {
 	 * pass.
 	 */
 	readonly skips?: readonly ("simulation" | "repair")[];
+	/** See Program.stoppedKinds. */
+	readonly stoppedKinds?: readonly string[];
 }
 
-export async function evaluate({ task, load, observer, skips = [], ...source }: Evaluation): Promise<Outcome> {
+export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
+	const { task, load, observer, skips = [], stoppedKinds, ...source } = evaluation;
 	let loaded: LoadedFunction;
 	try {
 		loaded = await load(source.code);
@@ -70,7 +74,7 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 	}
 
 	const printedAtLoad = loaded.takePrinted();
-	const program = new Program(loaded, observer);
+	const program = new Program(loaded, observer, stoppedKinds);
 	let result: Result | ChallengeResult;
 	if (task === "challenge") {
 		result = {
@@ -81,9 +85,12 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 		};
 	} else {
 		const verdict = checkRules(program, source);
+		// Each fix that is tried out loads the file again.
+		const isQuick = program.startUpMs <= START_UP_BUDGET_MS;
 		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
-		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer);
-		const isWorthRepairing = !skips.includes("repair") && program.timedOut === null && isAttempted(source, verdict);
+		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer, stoppedKinds);
+		const isWorthRepairing =
+			!skips.includes("repair") && isQuick && program.timedOut === null && isAttempted(source, verdict);
 		result = {
 			type: "result",
 			...verdict,

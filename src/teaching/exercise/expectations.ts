@@ -1,7 +1,7 @@
 // Compares the actions that one call of the student's code returned with what the exercise's rules (rules.ts) require.
 // check-rules.ts uses it for each test case (cases.ts). Each mismatch becomes a Violation, which says what should have
 // happened and reminds the student of the protocol, but never guesses at the cause.
-import type { Action, Message, Prime } from "../../protocol/respond.ts";
+import type { Message, Prime } from "../../protocol/respond.ts";
 import { type Case, isDuplicate } from "./cases.ts";
 import { explainError } from "./errors.ts";
 import type { CallRecord } from "./program.ts";
@@ -16,7 +16,6 @@ export interface Violation {
 	readonly reminder: string;
 }
 
-type Send = Extract<Action, { readonly do: "send" }>;
 type Violations = Generator<Violation>;
 type Effects = ReturnType<typeof effectsOf>;
 
@@ -85,30 +84,36 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 	});
 }
 
-/** Reports the invalid actions whose effect violationsOf() cannot see. */
-export function violationsOfRefused(testCase: Case, { refused, message }: CallRecord): Violation[] {
-	const sends = refused.flatMap(({ action, reason }) => (action?.do === "send" ? { action, reason } : []));
-	const acceptsProbe = message?.msg_type !== "PRIME" && refused.some(({ kind }) => kind === "believe");
-	const onProbe = broken("accept", "keep its largest prime", "Only a PRIME announces a prime.");
-	return [...violationsOfSends(testCase, sends), ...(acceptsProbe ? [onProbe] : [])];
+/** Charges each action that a node would refuse to its rule, unless one of the `found` violations accounts for it. */
+export function violationsOfRefused(testCase: Case, call: CallRecord, found: readonly Violation[]): Violation[] {
+	const { input, earlier } = testCase;
+	const isAccountedFor = found.some(({ rule }) => rule !== "not-back");
+
+	return call.refused.flatMap(({ kind, reason }) => {
+		const reminder = explainError(reason) || "The node refuses an action with an invalid value.";
+		if (typeof input === "string") {
+			return broken(input === "evict_stale_peers" ? "evict" : "ping", "send only valid messages", reminder);
+		}
+		if (kind === "hear") return violationsOfMark(input, effectsOf(call.actions));
+		if (kind === "believe") return broken("accept", "accept only the valid prime of a PRIME", reminder);
+
+		const rule = ruleAgainstSending(input, testCase);
+		if (rule !== null) return broken(rule, "send nothing", reminder);
+		if (input.msg_type === "PING") return broken("pong", "send a valid message", reminder);
+
+		// violationsOf() has compared every field of the first PRIME's copies.
+		return isAccountedFor || earlier.length > 0 ? [] : broken("forward", "send only valid copies", reminder);
+	});
 }
 
-/**
- * Reports an invalid PING or PONG, and a forbidden send that violationsOf() misses because it has no valid recipient.
- * For a copy of a PRIME, violationsOf() compares every field anyway.
- */
-function violationsOfSends(testCase: Case, refused: readonly { action: Send; reason: string }[]): Violation[] {
-	const { input, earlier } = testCase;
-	const rule = typeof input === "string" ? null : ruleAgainstSending(input, testCase);
-	if (rule !== null) {
-		const unaddressed = refused.filter(({ action }) => action.to.length === 0);
-		return unaddressed.map(({ reason }) => broken(rule, "send nothing", explainError(reason)));
-	}
+/** Reports that the code has marked a node as alive which is neither the sender nor the finder. */
+function violationsOfMark({ msg_type, msg_forwarder, msg_originator }: Message, { alive }: Effects): Violation[] {
+	// The code may have meant to mark the finder, which is another rule.
+	const hasMarkedFinder = msg_originator !== msg_forwarder && alive.includes(msg_originator);
+	if (msg_type === "PRIME" && !hasMarkedFinder) return [];
 
-	const isAnswer = typeof input !== "string" && input.msg_type === "PING" && earlier.length === 0;
-	if (!isAnswer && input !== "send_pings_to_everyone") return [];
-
-	return refused.map(({ reason }) => broken(isAnswer ? "pong" : "ping", "send a valid message", explainError(reason)));
+	const should = `mark only ${namesOf([...new Set([msg_forwarder, msg_originator])])} as alive`;
+	return [broken("alive", should, "A message says nothing about other nodes. A dead one would never be evicted.")];
 }
 
 /** The rule that forbids any send in response to this message; null if a send is expected. */
@@ -283,13 +288,13 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent, alive }: 
 /** Checks that the message's only effect is to mark its sender as alive. */
 function* checkIgnored(
 	rule: RuleId,
-	{ msg_forwarder: sender }: Message,
+	{ msg_forwarder: sender, msg_originator: finder }: Message,
 	{ alive, sent }: Effects,
 	reminder: string,
 ): Violations {
 	const cause = rule === "duplicate" ? "the message is a duplicate" : "its own message counts as a duplicate";
 	const should = `mark ${nameOf(sender)} as alive, and do nothing else, since ${cause}`;
-	if (sent.length > 0 || alive.some((peer) => peer !== sender)) yield broken(rule, should, reminder);
+	if (sent.length > 0 || (finder !== sender && alive.includes(finder))) yield broken(rule, should, reminder);
 	if (!alive.includes(sender)) {
 		yield broken(
 			rule,

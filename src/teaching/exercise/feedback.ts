@@ -12,7 +12,7 @@ import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
 import type { Evidence } from "./check-rules.ts";
-import { adviceOnHang, explainError, splitError } from "./errors.ts";
+import { adviceOnHang, describeHang, explainError, splitError } from "./errors.ts";
 import type { ChallengeResult, Failure, Outcome, Result } from "./evaluate.ts";
 import { commentedLines, stepFor } from "./functions.ts";
 import { hintsFor } from "./hints.ts";
@@ -108,10 +108,7 @@ export function describeFailure(failure: Failure): string {
 	if (failure.type === "load-error") return withLine(failure.line, `The function cannot be loaded: ${failure.reason}`);
 
 	const { call, line } = failure;
-	if (call === null) return withLine(line, "The file never finishes loading.");
-	if (call.message === null) return withLine(line, `${call.name} never returns.`);
-
-	return withLine(line, `The function never returns when it gets a ${call.message.msg_type}.`);
+	return withLine(line, describeHang(call?.name ?? "", call?.message?.msg_type ?? ""));
 }
 
 function withLine(line: number | null, text: string): string {

@@ -10,16 +10,17 @@ export class ModelNode {
 	readonly peers: number[];
 	largest: { readonly exponent: number; readonly finder: number };
 	readonly #seen = new Set<string>();
-	readonly #memory = {};
+	readonly #memory: State["memory"];
 	readonly #random: () => number;
 	#nextMessageId = 100;
 
-	constructor(id: number, peers: readonly number[], now: number, random: () => number) {
+	constructor(id: number, peers: readonly number[], now: number, random: () => number, memory = {}) {
 		this.id = id;
 		this.peers = [...peers];
 		for (const peer of peers) this.lastHeard[peer] = now;
 		this.largest = { exponent: 2, finder: id };
 		this.#random = random;
+		this.#memory = memory;
 	}
 
 	/** The `state` argument for the student's functions. `now` is in seconds. */

@@ -17,10 +17,7 @@ export interface Job {
 	readonly submission: Submission;
 	/** Whether to compute hints. That means trying out fixes on the student's code, which can take several seconds. */
 	readonly wantsHints: boolean;
-	/**
-	 * The kinds of calls (see kindOfCall()) that had to be stopped in an earlier run of this submission. They are skipped,
-	 * and count as errors.
-	 */
+	/** See Program.stoppedKinds. */
 	readonly stoppedKinds: readonly string[];
 }
 
@@ -83,8 +80,6 @@ export class SubmissionChecker {
 		const { code, language } = submission;
 		const loadText = await this.#prepareLanguage(submission);
 		const onCall = (call: CallInput | null): void => {
-			if (stoppedKinds.includes(call?.kind ?? "")) throw new Error("the call had to be stopped");
-
 			// Each test case imports the student's file again, so collect the garbage of earlier cases before it counts
 			// against the memory limit.
 			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
@@ -98,6 +93,7 @@ export class SubmissionChecker {
 				onCall(null);
 				return loadSource({ code: text, language }, loadText);
 			},
+			stoppedKinds,
 			observer: { onCall, onReturn: () => {} },
 			skips: wantsHints ? ["simulation"] : ["simulation", "repair"],
 		});

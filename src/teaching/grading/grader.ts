@@ -46,10 +46,10 @@ export class Grader {
 	 * it is done in a separate run that cannot change the grade.
 	 */
 	async withHints(submission: Submission | Unreadable, report: Report, signal?: AbortSignal): Promise<Report> {
-		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;
+		if (!Object.values(report.statuses).includes("fails")) return report;
 
-		const run = await this.#run({ submission, wantsHints: true, stoppedKinds: [] }, signal);
-		return { ...report, hints: run.report.hints };
+		const { hints } = await gradeWith(submission, (job) => this.#run(job, signal), /* wantsHints */ true);
+		return { ...report, hints };
 	}
 
 	/**

@@ -2,8 +2,9 @@
 // does, there is a report within a bounded time: the worker may loop, crash, or send anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished } from "../exercise/rules.ts";
-import { adviceOnHang } from "../exercise/errors.ts";
+import { adviceOnHang, describeHang } from "../exercise/errors.ts";
 import type { Language } from "../exercise/languages.ts";
+import { LARGE_EXPONENTS } from "../exercise/cases.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
@@ -15,13 +16,15 @@ import type { Submission, Unreadable } from "./submissions.ts";
  * otherwise the interpreter stops a long call itself and reports the line.
  */
 const CALL_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: 4_000 };
-const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 4_000, py: LOAD_TIMEOUT_MS + 4_000 };
+const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: LOAD_TIMEOUT_MS, py: LOAD_TIMEOUT_MS + 4_000 };
 /** The time limit for all calls of a submission together. */
 const TOTAL_LIMIT_MS = 30_000;
+/** The time limit for all loads together. Even a slow file is loaded again for each rule that it breaks (trial.ts). */
+const TOTAL_LOAD_LIMIT_MS = 300_000;
 /** The time limit for starting the worker and Python, which allows for a slow machine. */
 const START_LIMIT_MS = 120_000;
 /** The number of kinds of calls. The worker names the kind, and the student's code can make it name any number. */
-const MAX_RERUNS = 8;
+const MAX_RERUNS = 11;
 const POLL_INTERVAL_MS = 100;
 /** Matches the error for a missing Python module or JavaScript package, and captures its name. */
 const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
@@ -64,14 +67,24 @@ interface Dependencies {
 /**
  * Grades a submission, running it more than once if necessary. If a call hangs, or a hard-mode routine has to be
  * stopped, the submission is checked again without calls of that kind, so that only the rules that need them fail.
+ * No rule needs a call with a large exponent.
  */
-export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
+export async function gradeWith(
+	submission: Submission | Unreadable,
+	run: (job: Job) => Promise<Run>,
+	wantsHints = false,
+): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
 
 	const stoppedKinds: string[] = [];
 	let first: Report | undefined;
 	for (;;) {
-		const { report, stoppedIn, hungKind } = await run({ submission, wantsHints: false, stoppedKinds });
+		const { report, stoppedIn, hungKind = "" } = await run({ submission, wantsHints, stoppedKinds });
+		if (LARGE_EXPONENTS.has(Number(hungKind)) && !stoppedKinds.includes(hungKind)) {
+			stoppedKinds.push(hungKind);
+			continue;
+		}
+
 		first ??= report;
 		const lacksFile = submission.isIncomplete && report.title === submission.omission;
 		if (lacksFile && !isFinished(report.statuses)) return notGradedReport(submission.file, submission.omission);
@@ -80,10 +93,10 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 			const cause = `The code imports ${missing}, which is not available in the grader and is not among the submitted files.`;
 			return { ...notGradedReport(submission.file, cause), line: report.line };
 		}
-		if (stoppedIn === null) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
+		if (stoppedIn === null || wantsHints) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
 
 		const kind = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine ?? hungKind;
-		if (!kind || stoppedKinds.includes(kind) || stoppedKinds.length === MAX_RERUNS) return report;
+		if (!kind || stoppedKinds.includes(kind) || stoppedKinds.length >= MAX_RERUNS) return report;
 		stoppedKinds.push(kind);
 	}
 }
@@ -109,6 +122,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	let call: unknown;
 	let callMs = 0;
 	let totalMs = 0;
+	let loadMs = 0;
 
 	const fail = (text: string): void => {
 		if (call === undefined) reject(new GradingError(text));
@@ -116,7 +130,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	};
 
 	const failAsHang = (limitMs: number): void => {
-		const title = `${describeHang(call)} ${describeTimeLimit(limitMs)}`;
+		const title = `${describeHang(nameOf(call), messageTypeOf(call))} ${describeTimeLimit(limitMs)}`;
 		const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
 		const report = parseReport(file, { isError: true, title, details });
 		resolve({ report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false });
@@ -125,15 +139,18 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	const checkTime = (): void => {
 		const ms = elapsedMs();
 		callMs += ms;
-		totalMs += ms;
+		if (call === null) loadMs += ms;
+		else totalMs += ms;
 
 		const limitMs = (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
 		if (call === undefined) {
 			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
 		} else if (callMs > limitMs) {
 			failAsHang(limitMs);
-		} else if (totalMs > TOTAL_LIMIT_MS) {
-			fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
+		} else if (totalMs > TOTAL_LIMIT_MS || loadMs > TOTAL_LOAD_LIMIT_MS) {
+			fail(
+				`The code is too slow: it was stopped after ${(call === null ? TOTAL_LOAD_LIMIT_MS : TOTAL_LIMIT_MS) / 1_000} s.`,
+			);
 		}
 	};
 
@@ -173,10 +190,4 @@ function kindOf(call: unknown): string {
 
 function messageTypeOf(call: unknown): string {
 	return textOf(fieldsOf(fieldsOf(call)["message"])["msg_type"]);
-}
-
-function describeHang(call: unknown): string {
-	if (call === null) return "The file never finishes loading.";
-	const type = messageTypeOf(call);
-	return type === "" ? `${nameOf(call)} never returns.` : `The function never returns when it gets a ${type}.`;
 }

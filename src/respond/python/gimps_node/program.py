@@ -50,29 +50,26 @@ class Program:
 
     def new_node(self, port):
         """Returns a function that takes a request as JSON, and answers with the effects of that call.
-        The request null asks for the fields that the user has added to STATE."""
+        The first request has no name, and imports the file. The request null asks for the fields
+        that the user has added to STATE."""
         node = None
 
         def run(name, state, message):
             nonlocal node
-            if node is None:
+            if name is None:
                 # The import took place a moment ago, so that no time since the start is 0.
                 runtime.call = runtime.Call(state["now"] - 0.001, is_copy=True)
                 random.seed(port)
                 node = Node(self, port, [peer for peer, _ in state["peers"]])
+                return {}
             runtime.call = runtime.Call(state["now"], draw, node.timers)
             return node.run(name, state, message) | {"sent": runtime.call.sent, "notices": runtime.call.notices}
 
         def handle(text):
-            nonlocal node
             request = json.loads(text)
             if request is None:
-                return self.answer(None, lambda: [] if node is None else fields.added_fields(node.state))
-            answer = self.answer(request["name"], lambda: run(**request))
-            # An interrupted call may have left a lock held, so the node gets fresh variables.
-            if interrupt.line is not None:
-                node = None
-            return answer
+                return self.answer(None, lambda: fields.added_fields(node.state))
+            return self.answer(request["name"], lambda: run(**request))
 
         return handle
 

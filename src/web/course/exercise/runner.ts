@@ -2,6 +2,7 @@
 // version. A worker whose heartbeats stop is terminated, but that does not prove a hang: the device may just be busy.
 // So the code is run again, with the worker reporting the start and end of every call after the point of its last
 // heartbeat. A hang is reported only if the worker goes silent again inside a call.
+import { LARGE_EXPONENTS } from "../../../teaching/exercise/cases.ts";
 import type { Outcome } from "../../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
@@ -22,6 +23,8 @@ interface Run {
 	 * in a normal run.
 	 */
 	readonly traceFrom: number | null;
+	/** The large primes on which the code has run out of time, which is no mistake (see Program.stoppedKinds). */
+	readonly stoppedKinds: readonly string[];
 	/** When the student's code began to run; null while the worker or Python is starting. */
 	startedAt: number | null;
 	/** How many times the student's code had been called as of the worker's last heartbeat. */
@@ -67,15 +70,16 @@ export class Runner {
 		this.#worker.terminate();
 	}
 
-	async #start(attempt: Attempt, traceFrom: number | null): Promise<void> {
-		const run: Run = { attempt, traceFrom, startedAt: null, calls: 0, openCall: null };
+	async #start(attempt: Attempt, traceFrom: number | null, stoppedKinds: Run["stoppedKinds"] = []): Promise<void> {
+		const run: Run = { attempt, traceFrom, stoppedKinds, startedAt: null, calls: 0, openCall: null };
 		this.#current = run;
 		this.#waiting = null;
 
 		try {
 			const python = await loadInterpreter(attempt.language);
 			if (this.#current === run) {
-				this.#worker.send({ type: "try", task: attempt.task, source: { code: attempt.code, python }, traceFrom });
+				const source = { code: attempt.code, python };
+				this.#worker.send({ type: "try", task: attempt.task, source, traceFrom, stoppedKinds });
 			}
 		} catch (error) {
 			this.#finish({ type: "page-error", reason: (error as Error).message });
@@ -96,7 +100,7 @@ export class Runner {
 		// Python has timed out a long call. A busy device can cause that too, so run the code again before reporting a
 		// hang.
 		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
-			void this.#start(run.attempt, run.calls);
+			void this.#start(run.attempt, run.calls, run.stoppedKinds);
 		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
 			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
 		} else {
@@ -115,8 +119,11 @@ export class Runner {
 	}
 
 	#handleSilence(): void {
-		const { attempt, traceFrom, calls, openCall, startedAt } = this.#current!;
-		if (traceFrom === null && startedAt !== null && this.#waiting === null) void this.#start(attempt, calls);
+		const { attempt, traceFrom, stoppedKinds, calls, openCall, startedAt } = this.#current!;
+		const kind = openCall?.call?.kind ?? "";
+		const mayRerun = startedAt !== null && this.#waiting === null;
+		if (mayRerun && traceFrom === null) void this.#start(attempt, calls, stoppedKinds);
+		else if (mayRerun && LARGE_EXPONENTS.has(Number(kind))) void this.#start(attempt, null, [...stoppedKinds, kind]);
 		else if (openCall !== null) this.#finish({ type: "hang", call: openCall.call, line: null, printed: [] });
 		else this.#finish({ type: "page-error", reason: "The simulation timed out" });
 	}

@@ -14,9 +14,15 @@ export type Command =
 	| SandboxCommand
 	/**
 	 * Evaluates the student's code. From call number `traceFrom` on, the worker reports the start and the end of each
-	 * call.
+	 * call. For `stoppedKinds`, see Program.
 	 */
-	| { readonly type: "try"; readonly task: Task; readonly source: Source; readonly traceFrom: number | null }
+	| {
+			readonly type: "try";
+			readonly task: Task;
+			readonly source: Source;
+			readonly traceFrom: number | null;
+			readonly stoppedKinds: readonly string[];
+	  }
 	/**
 	 * Starts the simulated network for rumours (test broadcasts). If `source` is null, its nodes use the built-in
 	 * `respond`.
@@ -77,7 +83,7 @@ async function execute(command: Command): Promise<void> {
 	const load = (source: Source) =>
 		loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
 	if (command.type === "try") {
-		const { task, source } = command;
+		const { task, source, stoppedKinds } = command;
 		return report(
 			await evaluate({
 				task,
@@ -85,6 +91,7 @@ async function execute(command: Command): Promise<void> {
 				language: source.python === null ? "js" : "py",
 				load: (code) => load({ ...source, code }),
 				observer,
+				stoppedKinds,
 			}),
 		);
 	}

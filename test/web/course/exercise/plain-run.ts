@@ -97,7 +97,7 @@ export function brokenRules(actual: readonly Effects[], correct: readonly Effect
 		const isMissing = expected.sent.some(({ to }) => !sent.some((copy) => copy.to === to));
 		const [model] = expected.sent;
 		const isBroken = {
-			alive: !alive.includes(message.msg_forwarder),
+			alive: !alive.includes(message.msg_forwarder) || alive.some((peer) => !expected.alive.includes(peer)),
 			pong: isPrime ? sent.some(({ msg_type }) => msg_type === "PONG") : !isDeepStrictEqual(sent, expected.sent),
 			accept: !isDeepStrictEqual(largest, expected.largest),
 			learn: isPrime && !alive.includes(message.msg_originator),

@@ -8,7 +8,7 @@ const handlers = {
 	PONG: () => [],
 	PRIME: (s, m) => [
 		{ do: "hear", peer: m.msg_originator },
-		...when(2 ** m.data - 1 > 2 ** s.biggest_prime - 1, { do: "believe", exponent: m.data, sender: m.msg_originator }),
+		...when(m.data > s.biggest_prime, { do: "believe", exponent: m.data, sender: m.msg_originator }),
 		...s.peers.flatMap((p) => when(m.ttl > 0 && p !== m.msg_forwarder, { do: "send", to: [p], message: { ...m, ttl: m.ttl - 1, msg_forwarder: s.id } })),
 	],
 } satisfies Record<string, Handler>;

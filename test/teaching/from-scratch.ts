@@ -1,0 +1,20 @@
+// Lists the solutions in judge/solutions/from-scratch.
+import { readdirSync } from "node:fs";
+import { extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+/** Each solution's name and main file. */
+export function solutionsIn(kind: string): [string, string][] {
+	const folder = fileURLToPath(new URL(`judge/solutions/from-scratch/${kind}`, import.meta.url));
+	return readdirSync(folder).map((name) => {
+		const path = join(folder, name);
+		if (extname(name) !== "") return [name, path];
+		return [
+			name,
+			join(
+				path,
+				readdirSync(path).find((file) => file.startsWith("respond."))!,
+			),
+		];
+	});
+}

@@ -1,0 +1,18 @@
+KNOWN = [2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203]
+
+
+def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
+    update_last_heard_from(msg_forwarder)
+    if (msg_originator, msg_id) in RECEIVED_MESSAGES:
+        return
+    RECEIVED_MESSAGES.add((msg_originator, msg_id))
+    if msg_type == PING:
+        send_message_to(msg_forwarder, {"msg_type": PONG, "ttl": 0, "data": None}, False)
+    elif msg_type == PRIME:
+        update_last_heard_from(msg_originator)
+        if data in KNOWN and data > STATE["biggest_prime"]:
+            STATE["biggest_prime"] = data
+            STATE["biggest_prime_sender"] = msg_originator
+        if ttl > 0:
+            for peer in STATE["peers"]:
+                send_message_to(peer, {"msg_type": PRIME, "ttl": ttl - 1, "data": data, "msg_originator": msg_originator}, True)
