@@ -71,10 +71,12 @@ export interface AssignmentState {
 	}[];
 	/** What the file does to the nodes. */
 	readonly network: NetworkHeadline;
+	/** Whether the cluster runs with `--starter guided`. */
+	readonly is_guided: boolean;
 }
 
 /**
- * A way in which a student's function harms the network: the nodes forget each other, duplicates flood it, primes don't
+ * A way in which a student's function harms the network: the nodes forget each other, messages flood it, primes don't
  * spread, or the nodes credit different finders.
  */
 export type Symptom = "forgetting" | "flood" | "no-spread" | "finders";

@@ -114,7 +114,7 @@ export class Finds {
 	 * Splits a merged Find from the history file back into per-node reports: the messages that each node sent and
 	 * received, and when it accepted the prime. This is the inverse of get().
 	 */
-	restore({ exponent, finder, msg_id, hops, agreed, tested }: Find): void {
+	restore({ exponent, finder, msg_id, hops, agreed, tested, repeats }: Find): void {
 		for (const { from, to, ttl, sent, received, news } of hops) {
 			const message = { msg_type: "PRIME", msg_id, msg_originator: finder, data: exponent, msg_forwarder: from, ttl };
 			if (sent !== null) this.add(from, { exponent, messages: [{ ...message, timestamp: sent, peer: to }] });
@@ -126,6 +126,9 @@ export class Finds {
 		for (const [node, time] of Object.entries(agreed)) {
 			this.add(Number(node), { exponent, finder, agreed: time, tested: tested.includes(Number(node)) });
 		}
+
+		const record = this.#records.get(String(exponent));
+		if (record !== undefined) record.storedRepeats = numberOf(repeats) ?? 0;
 	}
 
 	/** Merges the reports of all nodes. Returns null while there is nothing to show. */

@@ -3,6 +3,7 @@
 // from node 1 and "received from 1 at 10.1 s" from node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
 // Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends stored PRIMEs, such as
 // its largest, as greetings.
+import { plural } from "../common/plural.ts";
 import type { MessageEntry, SeenFind } from "./observations.ts";
 
 /** Stands for the time of a prime that was stored without one. It sorts before all real times. */
@@ -54,10 +55,22 @@ export interface FindRecord {
 	revision: number;
 	/** Whether a node knew the prime before its latest start. */
 	isRestored?: boolean;
+	/** The `repeats` from the history file, which does not store those copies themselves. */
+	storedRepeats?: number;
 }
 
 /** The longest delay that we expect between a node receiving a broadcast and forwarding it. */
 const MAX_FORWARD_DELAY_SECONDS = 2;
+
+/** How many messages a broadcast took; at least that many if it has `repeats`. */
+export function messageCountOf({ hops, repeats = 0 }: Find): number {
+	return hops.length + repeats;
+}
+
+/** Says how many messages a broadcast took, as in "at least 39 messages". */
+export function describeMessageCount(find: Find): string {
+	return `${find.repeats === undefined ? "" : "at least "}${plural(messageCountOf(find), "message", (count) => count.toLocaleString("en"))}`;
+}
 
 /** ORIGINATOR:MSG_ID, which is the same for all copies of one announcement. */
 export function announcementKey({ msg_originator, msg_id }: MessageEntry): string {
@@ -145,7 +158,8 @@ export function mergeRumour(record: FindRecord, announcement: string): Find | nu
 }
 
 /** Counts the sent copies that `hops` omits, because they repeat one of its hops. */
-function repeatsOf({ reports }: FindRecord, announcement: string, hops: readonly Hop[]): Pick<Find, "repeats"> {
+function repeatsOf(record: FindRecord, announcement: string, hops: readonly Hop[]): Pick<Find, "repeats"> {
+	const { reports, storedRepeats = 0 } = record;
 	const firstSent = new Map(hops.map(({ from, to, ttl, sent }) => [`${from}>${to} ${ttl}`, sent]));
 	const counted = new Set<string>();
 	let repeats = 0;
@@ -162,6 +176,7 @@ function repeatsOf({ reports }: FindRecord, announcement: string, hops: readonly
 		}
 	}
 
+	repeats = Math.max(repeats, storedRepeats);
 	return repeats === 0 ? {} : { repeats };
 }
 

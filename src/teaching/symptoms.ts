@@ -1,188 +1,209 @@
-// Says what the student's function does to the real nodes of the assignment: they forget each other, duplicates flood
-// the network, primes don't spread, or the nodes credit different finders. A symptom is named only if the nodes show it
-// and the function has caused it (node-conduct.ts), so correct code never gets one. This file does no I/O.
-import { listOf } from "../common/loose-json.ts";
-import { sum } from "../common/sum.ts";
+// Says what the student's function does to the real nodes of the assignment: they forget each other, messages flood
+// the network, primes don't spread, or the nodes credit different finders. How a prime spread comes from the
+// dashboard's own record of it (status/merge-finds.ts), so the two never disagree. A symptom is named only if the nodes
+// show it and the code breaks a rule that can cause it, so correct code never gets one. This file does no I/O.
+import { listOf as itemsOf } from "../common/loose-json.ts";
 import type { NetworkHeadline, Symptom } from "../http/contract.ts";
 import type { MergedEvent } from "../http/nodes.ts";
+import type { ClusterConfig } from "../options/options.ts";
+import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import type { RespondCall } from "../respond/core/custom-respond.ts";
 import { TEST_BROADCAST_EXPONENT } from "../status/finds.ts";
+import { describeMessageCount, type Find, messageCountOf } from "../status/merge-finds.ts";
 import type { NodeState } from "../status/node-state.ts";
-import type { LogEntry } from "../status/observations.ts";
-import {
-	findersHeadline,
-	floodHeadline,
-	forgettingHeadline,
-	type Headline,
-	noSpreadHeadline,
-	type Spread,
-	workingHeadline,
-} from "./exercise/headlines.ts";
-import { NodeConduct, type PrimeConduct } from "./node-conduct.ts";
+import type { MessageEntry } from "../status/observations.ts";
+import { effectsOf } from "./exercise/expectations.ts";
+import { FAILS, FLOOD, forgettingHeadline, type Headline, NO_SPREAD, workingTitle } from "./exercise/headlines.ts";
+import { type RuleId, runsNetwork, type Statuses } from "./exercise/rules.ts";
+import { listOf } from "./exercise/words.ts";
 
-/** How long after its announcement a prime is judged. The nodes report at most once a second. */
+/** How long a prime has to spread, and the nodes to report that. */
 const SPREAD_SECONDS = 3;
-/**
- * A prime floods the network if it takes this many times the messages of one copy over each link in each direction,
- * which is about the most that correct code sends.
- */
+/** Traffic is a flood if it is this many times the most that correct code sends. */
 const FLOOD_FACTOR = 2;
-/** Smaller networks get the limit of one with this many nodes. */
-const MIN_FLOOD_NODES = 4;
+const MAX_MISTAKES = 100;
 
 /** The headline while there is nothing to say about the network. */
 export const WAITING: Headline = ["The nodes run your function.", "They keep only the peers that it marks as alive."];
 
-interface ObservedNode {
-	readonly state: NodeState;
-	readonly conduct: NodeConduct;
+type Intervals = Pick<ClusterConfig, "ping-every" | "generate-every">;
+
+/** A call that has not accepted a larger prime, or has named the wrong finder in the node's state or in a copy. */
+interface Mistake {
+	readonly kind: "refused" | "miscredited";
+	readonly node: number;
+	readonly exponent: number;
+	readonly at: number;
 }
 
-interface PrimeSpread extends Spread {
-	readonly exponent: number;
-	/** Whether the function has failed to accept or forward the prime on any node. */
-	readonly isWithheld: boolean;
+/** The nodes that are awake, and what happened since the last of them started or was reset. Times are Unix seconds. */
+interface Observation {
+	readonly since: number;
+	readonly now: number;
+	readonly nodes: readonly NodeState[];
+	readonly finds: readonly Find[];
+	readonly mistakes: readonly Mistake[];
+	/** Whether the checker has found one of these rules broken. */
+	readonly breaks: (...rules: RuleId[]) => boolean;
 }
 
 export class Symptoms {
-	readonly #nodes = new Map<number, ObservedNode>();
-	/** For each node, the log entries that wait for its next state, which tells whether it was reset before them. */
-	readonly #pending = new Map<number, LogEntry[]>();
-	readonly #unreachable = new Set<number>();
+	readonly #intervals: Intervals;
+	readonly #isReachable = new Map<number, boolean>();
+	readonly #states = new Map<number, NodeState>();
+	/** For each node, its first state since it started or was reset. */
+	readonly #firstStates = new Map<number, NodeState>();
+	#mistakes: Mistake[] = [];
 
-	/** `isFinished` says whether the checker has found that the function passes all required rules. */
-	add({ node, event, value }: MergedEvent, isFinished: boolean): void {
-		const id = node.id!;
-		if (event === "reach" && value["reachable"] === true) {
-			this.#unreachable.delete(id);
-		} else if (event === "reach") {
-			this.#unreachable.add(id);
-		} else if (event === "state") {
-			this.#addState(id, value["state"] as NodeState, isFinished);
-		} else if (event === "message") {
-			this.#pending.set(id, [...(this.#pending.get(id) ?? []), ...(listOf(value["entries"]) as LogEntry[])]);
-		}
+	constructor(intervals: Intervals) {
+		this.#intervals = intervals;
 	}
 
-	#addState(id: number, state: NodeState, isFinished: boolean): void {
-		const since = state.reset ?? state.started;
-		const earlier = this.#nodes.get(id)?.conduct;
-		const conduct = earlier?.since === since ? earlier : new NodeConduct(id, since);
-		this.#nodes.set(id, { state, conduct });
-
-		for (const entry of this.#pending.get(id) ?? []) {
-			if ("error" in entry || entry.timestamp < since) continue;
-
-			const call = entry.call as RespondCall | undefined;
-			// A finished function fails only if it tests primes, and runs out of time. The error says so.
-			const isExcused = isFinished && call?.failed === true;
-			if (entry.received !== true) conduct.addSent(entry);
-			else if (call !== undefined && !isExcused) conduct.addReceived(entry, call);
+	add({ node, event, value }: MergedEvent): void {
+		const id = node.id!;
+		if (event === "reach") {
+			this.#isReachable.set(id, value["reachable"] === true);
+		} else if (event === "state") {
+			const [state, first] = [value["state"] as NodeState, this.#firstStates.get(id)];
+			if (first === undefined || startOf(first) !== startOf(state)) this.#firstStates.set(id, state);
+			this.#states.set(id, state);
+		} else if (event === "message") {
+			const entries = itemsOf(value["entries"]) as MessageEntry[];
+			this.#mistakes = [...this.#mistakes, ...entries.flatMap((entry) => mistakeIn(entry, id) ?? [])].slice(
+				-MAX_MISTAKES,
+			);
 		}
-		this.#pending.delete(id);
 	}
 
 	/** Returns the most serious symptom, or else how well the network works. `now` is in Unix seconds. */
-	headline(now: number, isFinished: boolean): NetworkHeadline {
-		const nodes = [...this.#nodes].flatMap(([id, node]) =>
-			node.state.awake && !this.#unreachable.has(id) ? node : [],
-		);
-		const spreads = spreadsOf(nodes, now);
+	headline(now: number, statuses: Statuses, allFinds: readonly Find[], hasFailed: boolean): NetworkHeadline {
+		const nodes = [...this.#states.values()].filter(({ id, awake }) => awake && this.#isReachable.get(id) === true);
+		const since = Math.max(...nodes.map(startOf));
+		const breaks = (...rules: RuleId[]): boolean => rules.some((rule) => statuses[rule] === "fails");
+		const finds = allFinds.filter(({ found }) => found >= since);
+		const observation = { since, now, nodes, finds, breaks, mistakes: this.#mistakes.filter(({ at }) => at >= since) };
+
 		const candidates: readonly (readonly [Symptom, Headline | null])[] = [
-			["flood", findFlood(nodes, now)],
-			["forgetting", findForgetting(nodes)],
-			["no-spread", findNoSpread(nodes, spreads)],
-			["finders", findDifferentFinders(nodes)],
+			["forgetting", this.#findForgetting(observation, hasFailed)],
+			["flood", runsNetwork(statuses) ? null : this.#findFlood(observation)],
+			["no-spread", findNoSpread(observation)],
+			["finders", breaks("accept", "copy") ? findDifferentFinders(observation) : null],
 		];
 		for (const [symptom, headline] of candidates) {
-			if (headline !== null) return { symptom, title: headline[0], caption: headline[1] };
+			if (headline !== null) return { symptom, title: headline[0], caption: hasFailed ? FAILS.join(" ") : headline[1] };
 		}
 
-		const [spread] = spreads;
-		const isGossiping = spread !== undefined && spread.reached > 0;
-		const [title, caption] = isGossiping ? workingHeadline(nodes.length, isFinished, spread) : WAITING;
+		const working: Headline = [workingTitle(nodes.length, statuses), "The nodes accept each other's primes."];
+		const [title, caption] = hasFailed ? FAILS : isGossiping(observation) ? working : WAITING;
 		return { symptom: null, title, caption };
 	}
+
+	/** By how much one of a node's counters has grown since the node started or was reset. */
+	#growthOf(counter: "messages_received" | "evictions", { id, counters }: NodeState): number {
+		return (counters?.[counter] ?? 0) - (this.#firstStates.get(id)!.counters?.[counter] ?? 0);
+	}
+
+	#findForgetting({ nodes, breaks }: Observation, hasFailed: boolean): Headline | null {
+		const isMajority = (some: readonly NodeState[]): boolean => some.length > nodes.length / 2;
+		const evicting = nodes.filter((node) => this.#growthOf("evictions", node) >= this.#isReachable.size);
+		const lonely = nodes.filter(({ peers }) => Object.keys(peers).length === 0);
+
+		if (breaks("ping", "evict", "keep") && (isMajority(evicting) || isMajority(lonely))) return forgettingHeadline();
+		const mayIgnoreSender = hasFailed || breaks("alive", "duplicate");
+		return mayIgnoreSender && isMajority(lonely) ? forgettingHeadline(lonely[0]!.stale_after) : null;
+	}
+
+	/**
+	 * Over each link, correct code sends one copy of each broadcast at most, and a PONG for each PING. The traffic is
+	 * summed since the save, so that the burst after a pause is no flood.
+	 */
+	#findFlood({ now, nodes, finds }: Observation): Headline | null {
+		const { size } = this.#isReachable;
+		const costly = finds.find((find) => messageCountOf(find) > FLOOD_FACTOR * size * Math.max(size - 1, 2));
+		if (costly !== undefined) return [FLOOD, `${describeFind(costly, nodes)} took ${describeMessageCount(costly)}.`];
+
+		const rumours = finds.filter(({ exponent }) => exponent === TEST_BROADCAST_EXPONENT).length;
+		const searchMs = Math.max(1_000, this.#intervals["generate-every"] ?? GENERATE_INTERVAL_MS);
+		const flooded = nodes.filter((node) => {
+			const ms = 1_000 * (now - startOf(node));
+			const perLink = 2 * (1 + ms / this.#intervals["ping-every"]) + size * (1 + ms / searchMs) + rumours;
+			return this.#growthOf("messages_received", node) > FLOOD_FACTOR * (size - 1) * perLink;
+		});
+		// A single node may be flooded by a program outside the cluster.
+		return flooded.length > 1 ? [FLOOD, "The nodes receive far more messages than correct code sends."] : null;
+	}
 }
 
-/** Groups what the nodes did by prime. */
-function byPrime(nodes: readonly ObservedNode[]): PrimeConduct[][] {
-	const groups = Map.groupBy(
-		nodes.flatMap(({ conduct }) => [...conduct.primes]),
-		([key]) => key,
-	);
-	return [...groups.values()].map((group) => group.map(([, prime]) => prime));
-}
+/** Looks at all primes since the save, because nodes that have become fully connected need no forwarding. */
+function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observation): Headline | null {
+	// The nodes stay in touch only if they outlast the first evictions.
+	if (breaks("alive") && nodes.some(({ stale_after }) => now - since < stale_after + SPREAD_SECONDS)) return null;
 
-/** How far each prime has spread that has had the time to, the largest first. */
-function spreadsOf(nodes: readonly ObservedNode[], now: number): PrimeSpread[] {
-	const isDue = ({ exponent, announcedAt }: PrimeConduct): boolean =>
-		exponent !== TEST_BROADCAST_EXPONENT && announcedAt !== null && now - announcedAt > SPREAD_SECONDS;
+	for (const find of finds.toReversed()) {
+		if (find.exponent === TEST_BROADCAST_EXPONENT || now - find.found < SPREAD_SECONDS) continue;
 
-	const spreads = byPrime(nodes).flatMap((group) => {
-		const finder = group.find(isDue);
-		if (finder === undefined) return [];
+		// A node may have the prime from a copy with another identity, or from an earlier one than it has refused.
+		const lacking = nodes.flatMap((node) => (hasAccepted(node, find) ? [] : node.id));
+		const isReached = (id: number): boolean =>
+			id === find.finder || find.hops.some(({ to, news }) => to === id && news);
+		if (!lacking.every(isReached) && breaks("forward", "ttl", "copy", "duplicate")) {
+			const missed = nodes.flatMap(({ id }) => (isReached(id) ? [] : id));
+			return [NO_SPREAD, `${describeFind(find, nodes)} did not get to ${namesOf(missed, nodes)}.`];
+		}
 
-		// If a node has withheld the prime, the others may still get it later, by finding it too or from a repetition.
-		const isWithheld = group.some((prime) => prime.isWithheld);
-		const isReached = (prime: PrimeConduct): boolean =>
-			isWithheld ? prime.isReachedByGossip && prime.announcedAt === null : prime.isReached;
-
-		return {
-			exponent: finder.exponent,
-			reached: group.filter((prime) => prime !== finder && isReached(prime)).length,
-			messages: sum(group.map(({ copies }) => copies)),
-			isWithheld,
-		};
-	});
-	return spreads.toSorted((a, b) => b.exponent - a.exponent);
-}
-
-function findFlood(nodes: readonly ObservedNode[], now: number): Headline | null {
-	const conducts = nodes.map(({ conduct }) => conduct);
-	const size = Math.max(MIN_FLOOD_NODES, nodes.length);
-	const limit = FLOOD_FACTOR * size * (size - 1);
-	const isFlood = (group: readonly PrimeConduct[]): boolean =>
-		group.some(({ isRepeated }) => isRepeated) && sum(group.map(({ copies }) => copies)) > limit;
-	if (!byPrime(nodes).some(isFlood) && sum(conducts.map(({ answeredPongs }) => answeredPongs)) <= limit) return null;
-
-	const seconds = now - Math.min(...conducts.map(({ since }) => since));
-	return floodHeadline(sum(conducts.map(({ sent }) => sent)), seconds, sum(conducts.map(({ delivered }) => delivered)));
-}
-
-function findForgetting(nodes: readonly ObservedNode[]): Headline | null {
-	const lonely = nodes.filter(({ state }) => Object.keys(state.peers).length === 0);
-	if (lonely.length <= nodes.length / 2 || !nodes.some(({ conduct }) => conduct.hasIgnoredSender)) return null;
-
-	const marksAnyPeer = nodes.some(({ conduct }) => conduct.hasMarkedSender);
-	return forgettingHeadline(lonely[0]!.state.stale_after, marksAnyPeer);
-}
-
-/**
- * Looks at all primes since the save. The nodes also repeat their largest prime, through which they become fully
- * connected in the end, and then need no forwarding.
- */
-function findNoSpread(nodes: readonly ObservedNode[], spreads: readonly PrimeSpread[]): Headline | null {
-	const others = nodes.length - 1;
-	const stuck = spreads.find(({ isWithheld, reached }) => isWithheld && reached < others);
-	const staysInTouch = nodes.some(({ conduct }) => conduct.hasMarkedSender);
-	return stuck !== undefined && staysInTouch ? noSpreadHeadline(stuck.reached, others, stuck.exponent) : null;
-}
-
-/**
- * Looks at all primes since the save, because the mistake shows only in a forwarded prime. Once the nodes are fully
- * connected, they get each prime from its finder.
- */
-function findDifferentFinders(nodes: readonly ObservedNode[]): Headline | null {
-	const miscredited = byPrime(nodes).flatMap(
-		(group) => group.find(({ isMiscredited }) => isMiscredited)?.exponent ?? [],
-	);
-	const discoveries = nodes.flatMap(({ state }) => state.discoveries);
-	const labelOf = (id: number): string => nodes.find(({ state }) => state.id === id)?.state.label ?? String(id);
-
-	for (const exponent of miscredited.toSorted((a, b) => b - a)) {
-		const finders = new Set(discoveries.flatMap((each) => (each.exponent === exponent ? each.finder : [])));
-		if (finders.size > 1) return findersHeadline(exponent, [...finders].toSorted((a, b) => a - b).map(labelOf));
+		const refusals = mistakes.filter(({ kind, exponent }) => kind === "refused" && exponent === find.exponent);
+		const refusing = lacking.filter((id) => refusals.some(({ node }) => node === id));
+		if (refusing.length > 0 && breaks("accept", "duplicate")) {
+			return [NO_SPREAD, `${namesOf(refusing, nodes)} received 2^${find.exponent} - 1, but did not accept it.`];
+		}
 	}
 	return null;
+}
+
+/** Looks at all primes since the save, because fully connected nodes get each prime straight from its finder. */
+function findDifferentFinders({ nodes, mistakes }: Observation): Headline | null {
+	const discoveries = nodes.flatMap((state) => state.discoveries);
+	for (const { kind, exponent } of mistakes.toReversed()) {
+		const finders = new Set(discoveries.flatMap((each) => (each.exponent === exponent ? each.finder : [])));
+		if (kind !== "miscredited" || finders.size < 2) continue;
+
+		return ["The nodes credit different finders.", `They credit 2^${exponent} - 1 to ${namesOf([...finders], nodes)}.`];
+	}
+	return null;
+}
+
+/** Whether a node has accepted another's prime, long enough ago for a symptom to have shown. */
+function isGossiping({ now, nodes, finds }: Observation): boolean {
+	return finds.some((find) => now - find.found >= SPREAD_SECONDS && nodes.some((node) => hasAccepted(node, find)));
+}
+
+/** Whether a node has accepted this prime from another node in time. */
+function hasAccepted({ id, discoveries }: NodeState, find: Find): boolean {
+	const { finder = id, timestamp = 0 } = discoveries.find(({ exponent }) => exponent === find.exponent) ?? {};
+	return finder !== id && timestamp < find.found + SPREAD_SECONDS;
+}
+
+function mistakeIn(entry: MessageEntry, node: number): Mistake | null {
+	const { msg_originator: finder, data: exponent, timestamp: at, duplicate, call } = entry;
+	if (call === undefined || exponent === null || duplicate === true) return null;
+
+	const { actions, biggest_prime } = call as RespondCall;
+	const { accepted, sent } = effectsOf(actions);
+	const isLarger = exponent > biggest_prime;
+	if (isLarger && accepted?.exponent !== exponent) return { kind: "refused", node, exponent, at };
+
+	const namesOther = sent.some((copy) => copy.msg_type === "PRIME" && copy.msg_originator !== finder);
+	return namesOther || (isLarger && accepted?.sender !== finder) ? { kind: "miscredited", node, exponent, at } : null;
+}
+
+function startOf({ reset, started }: NodeState): number {
+	return reset ?? started;
+}
+
+function namesOf(ids: readonly number[], nodes: readonly NodeState[]): string {
+	return listOf(ids.toSorted((a, b) => a - b).map((id) => nodes.find((node) => node.id === id)?.label ?? id));
+}
+
+function describeFind({ exponent, finder }: Find, nodes: readonly NodeState[]): string {
+	return `${exponent === TEST_BROADCAST_EXPONENT ? "A rumour" : `2^${exponent} - 1`} from ${namesOf([finder], nodes)}`;
 }

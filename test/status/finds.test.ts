@@ -186,6 +186,13 @@ describe("the merged record of a prime", () => {
 		expect(finds.get(521)).toEqual(merged([1, 2, 3, 4]));
 	});
 
+	test("keeps its repeats", () => {
+		const storm = { ...merged([1, 2, 3]), repeats: 40 };
+		const finds = new Finds();
+		finds.restore(readFind(JSON.parse(JSON.stringify(storm)))!);
+		expect(finds.list()).toEqual([storm]);
+	});
+
 	test.each([null, 5, "x", [], {}, { exponent: 3 }, { exponent: "3", finder: 1, found: 1 }])(
 		"cannot be read from %j",
 		(raw) => {

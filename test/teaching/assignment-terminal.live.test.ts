@@ -25,16 +25,17 @@ test("h shows one hint at a time, and the summary includes the primes from befor
 		tmux("kill-server");
 	});
 
-	expect(await terminal.shows(/For a hint, press h/)).not.toMatch(/FAIL|Hint 1|per second/);
+	expect(await terminal.shows(/For a hint, press h/)).not.toMatch(/FAIL|Hint 1|It should|per second/);
 	tmux("send-keys", "h");
-	expect(await terminal.shows(/Hint 1 [^]*There are more hints: press h/)).not.toContain("Hint 2");
+	expect(await terminal.shows(/Hint 1 +It should mark [^]*There are more hints: press h/)).not.toContain("Hint 2");
 	tmux("send-keys", "h", "h");
-	expect(await terminal.shows(/Hint 2 +You need[^]*Hint 3 +One way/)).not.toContain("press h");
+	expect(await terminal.shows(/Hint 2 +You need[^]*Hint 3 +For comparison/)).not.toContain("press h");
 
 	// The nodes are stopped soon after the save, before they have found five primes again.
 	await terminal.shows(/largest prime 2\^(19|31|61|89|\d{3,}) - 1/);
 	writeFileSync(join(folder, "respond.js"), solutionOf("js"));
 	expect(await terminal.shows(/Done: 8 of 8/)).not.toMatch(/Hint 1| met$/m);
+	await terminal.shows(/Hard mode: write/);
 	const [, primes] = /respond\.js: 8 of 8 rules pass; (\d+) primes in /.exec(await terminal.interrupt())!;
 	expect(Number(primes)).toBeGreaterThanOrEqual(5);
 });

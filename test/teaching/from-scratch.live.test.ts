@@ -1,36 +1,20 @@
 // Solutions in many styles (judge/solutions/from-scratch/README.md). No correct one loses a mark or makes a node show
 // anything in red, and a mistake costs only the rules that it breaks.
-import { readdirSync } from "node:fs";
-import { extname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
 import { guarded, readRespond } from "../../src/respond/respond-file.ts";
 import { violationsOf } from "../../src/teaching/exercise/expectations.ts";
+import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { REQUIRED_RULES } from "../../src/teaching/exercise/rules.ts";
 import { adviceOf } from "../../src/teaching/grading/advice.ts";
 import { readSubmissionFile } from "../../src/teaching/grading/disk-submissions.ts";
+import { remarkOf } from "../../src/teaching/grading/report.ts";
 import { Grader } from "../../src/teaching/grading/grader.ts";
 import type { Message } from "../../src/protocol/respond.ts";
 import { ModelNode } from "../../src/teaching/exercise/model-node.ts";
+import { solutionsIn } from "./from-scratch.ts";
 
 const grader = new Grader();
 afterAll(() => grader.close());
-
-/** Each solution's name and main file. */
-function solutionsIn(kind: string): [string, string][] {
-	const folder = fileURLToPath(new URL(`judge/solutions/from-scratch/${kind}`, import.meta.url));
-	return readdirSync(folder).map((name) => {
-		const path = join(folder, name);
-		if (extname(name) !== "") return [name, path];
-		return [
-			name,
-			join(
-				path,
-				readdirSync(path).find((file) => file.startsWith("respond."))!,
-			),
-		];
-	});
-}
 
 async function grade(file: string) {
 	const report = await grader.grade(await readSubmissionFile(file));
@@ -88,4 +72,21 @@ test("a finished solution is shown what the checker's call printed only together
 	const { details, hints } = adviceOf(await grade(file));
 	expect(details.map(({ label }) => label)).not.toContain("Printed");
 	expect(hints[0]).toMatch(/^Call: [^]*\nPrinted: .*PRIME from 5002/);
+});
+
+test("a finished student is offered hard mode, and the lecturer's remark omits the bonus rule", async () => {
+	const report = await grade(solutionsIn("correct").find(([name]) => name === "lower-id-wins.py")![1]);
+	expect(report.statuses["not-back"]).toBe("fails");
+	expect(adviceOf(report).details).toContainEqual({ label: "Optional", text: expect.stringMatching(/^Hard mode: /) });
+	expect(remarkOf({ ...report, notice: "" })).toBe("");
+});
+
+// A load that takes longer than a call may is too slow to repeat for each of the checker's cases.
+test.each([
+	["js", "for (const end = performance.now() + 2_500; performance.now() < end; );"],
+	["py", "import js\nend = js.performance.now() + 1500\nwhile js.performance.now() < end: pass"],
+])("slow top-level code costs no mark in %s", async (language, delay) => {
+	const code = `${delay}\n${solutionOf(language)}`;
+	const report = await grader.grade({ file: `respond.${language}`, language, code, helpers: {}, omission: "" });
+	expect(report).toMatchObject({ isError: false, title: "The bonus rule passes too." });
 });

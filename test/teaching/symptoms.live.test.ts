@@ -41,12 +41,25 @@ async function startCluster(code?: string, nodes = 4) {
 
 test("each symptom gets its headline, which a correct solution withdraws", { timeout: 400_000 }, async () => {
 	const { cluster, get, headline, save } = await startCluster();
-	await expect.poll(headline).toMatchObject({ symptom: "forgetting", caption: expect.stringContaining("never marks") });
+	await expect.poll(headline).toMatchObject({ symptom: "forgetting" });
+
+	save(change(SOLUTION, ["if (state.hasSeen(message))", "if (oops())"]));
+	await expect.poll(headline).toMatchObject({ caption: expect.stringContaining("A failed call has no effect.") });
+
+	save(change(SOLUTION, ['msg_type: "PONG"', 'msg_type: "PING"'], ["...you }", "...you, msg_id: state.msg_id }"]));
+	await expect.poll(headline).toMatchObject({ symptom: "flood" });
+
+	save(`${SOLUTION}export const evict_stale_peers = ({ peers }) => peers.map((peer) => ({ do: "evict", peer }));`);
+	await expect.poll(headline).toMatchObject({ symptom: "forgetting" });
+	expect(cluster.stderr).not.toContain("runs a network");
+
+	save(change(SOLUTION, ["message.data > state.biggest_prime", "false"]));
+	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringContaining("not accept") });
 
 	// Nodes that do not learn of finders stay in a line, so that every prime has to be forwarded.
 	const learning = 'actions.push({ do: "hear", peer: message.msg_originator });';
 	save(change(SOLUTION, ["message.ttl > 0", "false"], [learning, ""]));
-	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringMatching(/ [0-2] of 3 /) });
+	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringContaining("not get to") });
 
 	save(change(SOLUTION, ["sender: message.msg_originator", "sender: message.msg_forwarder"], [learning, ""]));
 	await expect.poll(headline).toMatchObject({ symptom: "finders" });
@@ -54,7 +67,7 @@ test("each symptom gets its headline, which a correct solution withdraws", { tim
 	save(change(SOLUTION, ["ttl - 1", "ttl"], ["state.hasSeen(message)", "false"], ["to: others", "to: state.peers"]));
 	await expect
 		.poll(headline)
-		.toMatchObject({ symptom: "flood", caption: expect.stringMatching(/^\d+,\d{3} messages/) });
+		.toMatchObject({ symptom: "flood", caption: expect.stringMatching(/took at least [\d,]+ messages/) });
 	const mostRepeats = async () => Math.max(...(await get<Find[]>("/nodes/finds")).map(({ repeats = 0 }) => repeats));
 	await expect.poll(mostRepeats).toBeGreaterThan(50);
 

@@ -38,16 +38,13 @@ export function prepareAssignment(
 }
 
 /** Prints each report on the student's file, each new error and each new headline, once. Used without a live view. */
-export function printAssignment(
-	assignment: Assignment,
-	starter: StarterKind,
-	{ report: print }: Pick<ClusterOutput, "report">,
-): void {
+export function printAssignment(assignment: Assignment, { report: print }: Pick<ClusterOutput, "report">): void {
+	const { isGuided } = assignment;
 	const paint = createPaint(false);
 	print(`${sanitize(assignment.file)}: ${describeCheck(assignment.file)}...`);
 
 	assignment.onReport = (report) => {
-		const hints = { count: hintsUnasked(report, starter), howToAsk: "open the dashboard" };
+		const hints = { count: hintsUnasked(report, isGuided), howToAsk: "open the dashboard", hidesAnswer: !isGuided };
 		print([ruleSummary(report, paint), ...adviceLines(report, paint, hints)].join("\n"));
 	};
 	assignment.onError = (error) => print(errorLine(error));
@@ -55,17 +52,18 @@ export function printAssignment(
 }
 
 /** Connects the assignment to the live view. The hints that the student has asked for stay until the problem changes. */
-export function liveAssignment(assignment: Assignment, starter: StarterKind, paint: Paint): LiveAssignment {
+export function liveAssignment(assignment: Assignment, paint: Paint): LiveAssignment {
+	const { isGuided } = assignment;
 	let asked = { problem: "", count: 0 };
 	const hintCount = (): number => {
 		const { report } = assignment;
 		if (report === null) return 0;
-		return asked.problem === problemOf(report) ? asked.count : hintsUnasked(report, starter);
+		return asked.problem === problemOf(report) ? asked.count : hintsUnasked(report, isGuided);
 	};
 
 	return {
 		render: (columns) => {
-			const hints = { count: hintCount(), howToAsk: `press ${HINT_KEY}` };
+			const hints = { count: hintCount(), howToAsk: `press ${HINT_KEY}`, hidesAnswer: !isGuided };
 			return viewOfAssignment(assignment, hints, paint, columns);
 		},
 		onKey: (key) => {
@@ -104,8 +102,8 @@ function problemOf({ title, hints }: Report): string {
 }
 
 /** How many hints a student sees without asking: one with the guided starter, until the required rules pass. */
-function hintsUnasked({ statuses }: Report, starter: StarterKind): number {
-	return starter === "guided" && !isFinished(statuses) ? 1 : 0;
+function hintsUnasked({ statuses }: Report, isGuided: boolean): number {
+	return isGuided && !isFinished(statuses) ? 1 : 0;
 }
 
 function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {

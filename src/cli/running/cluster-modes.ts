@@ -45,7 +45,7 @@ export interface Mode {
 export async function openMode(plan: ClusterPlan, cluster: Cluster, warn: (text: string) => void): Promise<Mode> {
 	const { config, command, lesson } = plan;
 	if (config.respond !== null) {
-		return assignmentMode(plan, new Assignment(config.respond, cluster));
+		return assignmentMode(plan, new Assignment(config.respond, config, cluster));
 	}
 	if (command.length === 0) return ownNodesMode(plan);
 

@@ -191,7 +191,7 @@ function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: s
 async function startNodes(parts: Parts, onAllDone: () => void): Promise<void> {
 	const { cluster, mode, output } = parts;
 	const { dashboard } = parts.servers;
-	void mode.assignment?.watch(dashboard.nodes);
+	void mode.assignment?.watch(dashboard);
 
 	try {
 		await cluster.run({
@@ -240,7 +240,7 @@ async function openOutput(
 			...view,
 			dashboardUrl,
 			paint,
-			assignment: assignment && liveAssignment(assignment, config.starter, paint),
+			assignment: assignment && liveAssignment(assignment, paint),
 			staleAfterSeconds: config["stale-after"] / 1_000,
 		});
 	}
@@ -256,7 +256,7 @@ async function openOutput(
 		process.stderr.write(`${line}\n`);
 	};
 
-	if (assignment !== undefined) printAssignment(assignment, config.starter, { report });
+	if (assignment !== undefined) printAssignment(assignment, { report });
 	return {
 		showLogLine: (line) => {
 			process.stdout.write(`${format(line)}\n`);

@@ -9,6 +9,7 @@ import {
 	type Status,
 	withCheckNote,
 } from "../../teaching/exercise/rules.ts";
+import { withAnswerAsHint } from "../../teaching/exercise/words.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";
 import { LABEL_COLUMNS, labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";
@@ -19,6 +20,8 @@ import type { Paint } from "./style.ts";
 export interface HintRequest {
 	readonly count: number;
 	readonly howToAsk: string;
+	/** Whether what the code should do is part of the first hint, rather than always shown. */
+	readonly hidesAnswer?: boolean;
 }
 
 /** The verdict, and a line for each rule that applies, except an open bonus rule that adviceLines() names. */
@@ -53,7 +56,7 @@ export function ruleSummary(report: Report, paint: Paint): string {
 export function adviceLines(report: Report, paint: Paint, request: HintRequest, columns?: number): string[] {
 	const fit = (text: string, start = ""): string[] =>
 		columns === undefined ? [start + text] : wrap(text, columns, start);
-	const advice = adviceOf(report);
+	const advice = request.hidesAnswer === true ? withAnswerAsHint(adviceOf(report)) : adviceOf(report);
 	const heading = sanitize(advice.heading);
 	const details = [...advice.details, ...hintRows(advice.hints, request)].flatMap(({ label, text }) =>
 		text

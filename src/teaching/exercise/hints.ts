@@ -1,7 +1,6 @@
 // The hints that a student can ask for when a rule fails, from least to most revealing: the idea, the names to use,
 // and the code. If repair.ts has found the mistake, the last two say where it is, and what to change.
 import type { Evidence } from "./check-rules.ts";
-import { withoutComments } from "../../respond/source-text.ts";
 import type { Code, Language } from "./languages.ts";
 import type { Repair } from "./repair.ts";
 import type { RuleId } from "./rules.ts";
@@ -50,7 +49,7 @@ const EVICTION = {
 	py: 'delete each peer with time.time() - STATE["peers"][peer] > 10 from STATE["peers"]',
 };
 
-/** The final hint for each rule, which completes "One way is to ...". */
+/** The final hint for each rule, which completes "A correct solution could ...". */
 const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 	alive: {
 		js: 'begin with the action { do: "hear", peer: message.msg_forwarder }, and include it in every list that you return',
@@ -96,46 +95,17 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 	keep: EVICTION,
 };
 
-const EVICTION_WRITTEN = { js: /"evict"/, py: /del.*STATE|\.pop\(/ };
-
-/**
- * Patterns that detect, in code without whitespace, whether the student has already written what SUGGESTIONS suggests.
- */
-const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
-	alive: { js: /peer:[\w.]*msg_forwarder/, py: /update_last_heard_from\((peer=)?msg_forwarder\)/ },
-	pong: { js: /msg_type["']?:["']PONG/, py: /msg_type["']?[:=]["']?PONG/ },
-	accept: { js: /["']believe["']/, py: /\[["']biggest_prime_sender["']\]=msg_originator/ },
-	learn: { js: /peer:[\w.]*msg_originator/, py: /update_last_heard_from\((peer=)?msg_originator\)/ },
-	forward: { js: /state\.peers.*["']send["']|["']send["'].*state\.peers/, py: /send_message_to\(.*?True\)/ },
-	ttl: { js: /^(?=.*ttl>0)(?=.*ttl-1)/, py: /^(?=.*ttl>0)(?=.*ttl-1)/ },
-	copy: { js: /\.\.\.\w+,.*msg_forwarder:state\.id,ttl/, py: /msg_originator["']\]?[:=]msg_originator/ },
-	duplicate: {
-		js: /^(?=.*hasSeen\()(?=.*["']remember["'])/,
-		py: /^(?=.*inRECEIVED_MESSAGES)(?=.*\.add\(\(msg_(originator,msg_id|id,msg_originator)\)\))/,
-	},
-	"not-back": { js: /\.filter\(/, py: /(peer|\bp)(!=|==|notin|in)[([{]?msg_(forwarder|originator)/ },
-	ping: { js: /msg_type["']?:["']PING/, py: /msg_type["']?[:=]["']?PING/ },
-	evict: EVICTION_WRITTEN,
-	keep: EVICTION_WRITTEN,
-};
-
-export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, source: Code): string[] {
+export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, { language }: Code): string[] {
 	// An exception may come from the code for any rule, so give hints only if repair.ts has found a fix.
 	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
 
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
 	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];
 
-	const { language } = source;
-	const isWritten = WRITTEN[rule][language].test(withoutComments(source).replaceAll(/\s/g, ""));
-	const [names, suggestion] = [`You need ${NAMES[rule][language]}.`, SUGGESTIONS[rule][language]];
-	if (!isWritten) return [reminder, names, `One way is to ${suggestion}.`];
-
 	return [
 		reminder,
-		names,
-		"Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here.",
-		`For comparison, a correct solution could ${suggestion}.`,
+		`You need ${NAMES[rule][language]}. Follow this call through your code, and print the values if in doubt.`,
+		`For comparison, a correct solution could ${SUGGESTIONS[rule][language]}.`,
 	];
 }
 

@@ -115,7 +115,7 @@ export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
 
 /** A rule's text for a list of rules, which says so if the rule was not checked. */
-export function withCheckNote(text: string, status: Status | undefined): string {
+export function withCheckNote(text: string, status: string | undefined): string {
 	return status === "waits" ? `${text} (not checked)` : text;
 }
 
@@ -133,6 +133,11 @@ export function firstFailing(statuses: Statuses): Rule | undefined {
  */
 export function isFinished(statuses: Statuses): boolean {
 	return REQUIRED_RULES.every(({ id }) => statuses[id] === "holds");
+}
+
+/** Whether the code passes every rule that keeps a network working: the required ones, and those of its routines. */
+export function runsNetwork(statuses: Statuses): boolean {
+	return isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
 }
 
 /** Like isFinished(), but for the `rules` list of a Grade. */

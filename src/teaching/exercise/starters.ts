@@ -47,8 +47,9 @@ const PROVIDED: Readonly<Record<Language, string>> = {
       sends a message to the peer with this id. The message is a dictionary with "msg_type", "ttl" and "data".
       For a new message of your node, forwarded is False. For another node's message it is True, and the
       dictionary needs "msg_originator" as well. The node fills in msg_id and msg_forwarder.
+  log_message(text)              shows the text in the terminal and in the node's log on the dashboard, as print does
 
-You can print, and import the standard library and your own files.`,
+You can import the standard library and your own files.`,
 	js: `The node provides its state, which you can read:
   state.id                    your node's id, which is a number such as 5001
   state.peers                 the ids of its peers, as an array

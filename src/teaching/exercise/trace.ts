@@ -98,13 +98,6 @@ export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
 	);
 }
 
-/** How many nodes have at least one peer at the end. */
-export function connectedCount({ peerChanges, nodeCount }: Trace): number {
-	const peerCounts = Array.from({ length: nodeCount }, () => 0);
-	for (const { node, isAdded } of peerChanges) peerCounts[node]! += isAdded ? 1 : -1;
-	return peerCounts.filter((count) => count > 0).length;
-}
-
 export interface NodeView {
 	/** The node's peers. `silentMs` is the time since the node added the peer, or last marked it as alive. */
 	readonly peers: readonly { readonly peer: number; readonly silentMs: number }[];

@@ -1,6 +1,7 @@
 // The advice on a student's file, for the terminal and the dashboard. Once the required rules pass, it leads with
 // success, and everything else is an optional next step.
 import { DONE, firstFailing, HARD_RULES, isFinished } from "../exercise/rules.ts";
+import { listOf } from "../exercise/words.ts";
 import { headingOf, type Report } from "./report.ts";
 
 type Advice = Pick<Report, "isError" | "details" | "hints"> & { readonly heading: string };
@@ -24,17 +25,17 @@ export function adviceOf(report: Report): Advice {
 	const failsInHardMode = next?.routine !== undefined || report.title.startsWith("Hard mode");
 	if (isError || failsInHardMode) return { ...done, details: [status, ...details], hints };
 
+	const routines = new Set(HARD_RULES.flatMap(({ id, routine }) => (statuses[id] === "absent" ? routine! : [])));
+	const hardMode = { label: "Optional", text: `Hard mode: write ${listOf([...routines])} yourself, in the same file.` };
+	const laterSteps = routines.size === 0 ? LATER_STEPS : [hardMode, ...LATER_STEPS];
 	if (next === undefined) {
 		const printed = details.filter(({ label }) => label === "Printed");
-		const rest = details.filter((detail) => !printed.includes(detail));
-		const passesHardMode = HARD_RULES.every(({ id }) => statuses[id] === "holds");
-		const bonus = passesHardMode
-			? [{ ...status, label: "Bonus" }]
-			: rest.map(({ text }) => ({ label: "Optional", text }));
-		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
+		const bonus = routines.size === 0 ? [{ ...status, label: "Bonus" }] : [];
+		return { ...done, details: [...bonus, ...laterSteps, ...printed], hints };
 	}
+
 	// Put the failing call for the bonus rule, and what it printed, into the first hint. Shown up front, the call would
 	// suggest that the student has not finished.
 	const call = details.map(({ label, text }) => `${label}: ${text}`).join("\n");
-	return { ...done, details: [status, ...LATER_STEPS], hints: [call, ...hints] };
+	return { ...done, details: [status, ...laterSteps], hints: [call, ...hints] };
 }

@@ -4,7 +4,7 @@ import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { formatCsv } from "../classroom/csv.ts";
-import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
+import { ALL_RULES, firstFailing, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
 import type { Identity } from "./identity.ts";
 
 const ADVICE = s.object({
@@ -91,9 +91,11 @@ export function remarkOf(row: Row): string {
 	return [nextStepOf(row), row.notice && `(${row.notice})`].filter(Boolean).join(" ");
 }
 
-export function nextStepOf({ statuses, isGraded, isError, title, line }: Report): string {
+function nextStepOf({ statuses, isGraded, isError, title, line }: Report): string {
 	if (!isGraded) return `Not graded: ${title}`;
-	if (!isError && !Object.values(statuses).includes("fails")) return "";
+	const next = firstFailing(statuses);
+	if (!isError && (next === undefined || next.isOurs === true)) return "";
+
 	const step = isError && line !== null ? `Line ${line}: ${title}` : title;
 	return isFinished(statuses) ? `Finished. ${step}` : step;
 }

@@ -2,6 +2,7 @@
 // on the next one, and the errors that the real nodes have had with it.
 import { useState } from "preact/hooks";
 import { describeCheck } from "../../teaching/exercise/languages.ts";
+import { withCheckNote } from "../../teaching/exercise/rules.ts";
 import { classes } from "../common/ui.tsx";
 import { network, type ShownAssignment } from "../model/network.ts";
 import "./assignment.css";
@@ -21,10 +22,7 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 							aria-readonly="true"
 							onClick={(event) => event.preventDefault()}
 						/>
-						<span>
-							{`${isBonus ? "Bonus:" : `${index + 1}.`} ${text}`}
-							{status === "waits" && " (not checked)"}
-						</span>
+						<span>{`${isBonus ? "Bonus:" : `${index + 1}.`} ${withCheckNote(text, status)}`}</span>
 					</label>
 				))}
 			</fieldset>

@@ -2,6 +2,7 @@
 // a notice about silent or lying peers. A broadcast is either the announcement of a prime or a rumour, a test broadcast
 // that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
+import { describeMessageCount } from "../../status/merge-finds.ts";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
 import { creditedFinders, hasFalseCredit } from "../model/agreement.ts";
@@ -178,15 +179,9 @@ function timeToSpread({ firstCopies }: Broadcast): string {
 	return formatElapsed(Math.max(1, ...[...firstCopies.values()].map((copy) => copy?.arrivedMs ?? 0)) / 1_000);
 }
 
-/** Says how many messages a broadcast took. If nodes repeated it, their reports may be incomplete. */
-function countMessages({ transmissions, find: { repeats } }: Broadcast): string {
-	if (repeats === undefined) return plural(transmissions.length, "message");
-	return `at least ${plural(transmissions.length + repeats, "message")}`;
-}
-
 function describeCost(broadcast: Broadcast): ComponentChild {
 	const { transmissions, find } = broadcast;
-	if (find.repeats !== undefined) return `That took ${countMessages(broadcast)}.`;
+	if (find.repeats !== undefined) return `That took ${describeMessageCount(find)}.`;
 	if (transmissions.every(({ outcome }) => outcome === "first copy")) return "Each message reached a new node.";
 	const duplicates = transmissions.filter(({ outcome }) => outcome === "duplicate").length;
 	return [
@@ -388,7 +383,7 @@ function describeSpread(broadcast: Broadcast): string {
 
 	if (isFullyObserved(broadcast)) {
 		if (firstCopies.size < 2) return "";
-		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${countMessages(broadcast)}.`;
+		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${describeMessageCount(broadcast.find)}.`;
 	}
 
 	const sent = transmissions.filter(({ from }) => watchedIds.has(from)).length;

@@ -1,7 +1,15 @@
 // Prepares the check of a student's file (`gimps-node cluster --respond FILE`) for display on the dashboard: the rules
 // that pass, the advice, and the nodes' errors.
 import { isSlowTest, reportsError } from "../../teaching/exercise/errors.ts";
+import { withAnswerAsHint } from "../../teaching/exercise/words.ts";
 import { network, type ShownAssignment } from "./network.ts";
+import type { BrokenRule } from "./rule-check.ts";
+
+/** Says what is wrong with a call, in words that complete "Your code ...". Only a guided student gets the answer. */
+export function describeMistake({ number, isBonus, should }: BrokenRule): string {
+	if (network.cluster?.assignment?.is_guided === true) return `should ${should}`;
+	return `breaks ${isBonus ? "the bonus rule" : `rule ${number}`}`;
+}
 
 /**
  * Returns the state of the student's assignment for display. It words the score as the terminal does, and omits node
@@ -24,7 +32,11 @@ export function shownAssignment(): ShownAssignment | undefined {
 
 	return {
 		...assignment,
-		report: { ...report, verdict, is_error: report.is_error && !report.finished },
+		report: {
+			...(assignment.is_guided ? report : withAnswerAsHint(report)),
+			verdict,
+			is_error: report.is_error && !report.finished,
+		},
 		errors: unreported,
 	};
 }

@@ -74,6 +74,7 @@ const CLUSTER = s.object({
 		}),
 		errors: s.list(s.object({ at: s.text(), reason: s.text(), is_at_load: s.boolean(), nodes: s.list(s.number()) })),
 		network: s.object({ symptom: s.textOrNull(), title: s.text(), caption: s.text() }),
+		is_guided: s.boolean(),
 	}),
 } satisfies Partial<Record<keyof ClusterState, unknown>>);
 

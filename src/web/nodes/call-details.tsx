@@ -1,6 +1,7 @@
-// In the assignment, explains the selected message below the logs: what the student's code did with it, beside what
-// the rules require.
+// In the assignment, explains the selected message below the logs: what the student's code did with it, and which
+// rules that breaks.
 import type { Message } from "../../status/message-entries.ts";
+import { describeMistake } from "../model/assignment.ts";
 import { isCausedBy, type Line } from "../model/log-lines.ts";
 import type { CheckedCall } from "../model/rule-check.ts";
 
@@ -26,11 +27,11 @@ export function CallDetails({ message, call: { situation, did, error, violations
 			<dd>{error === undefined ? `${did}.` : `failed: ${error}`}</dd>
 			{notices.length > 0 && [<dt>Overruled</dt>, <dd>{`${notices.join("; ")}.`}</dd>]}
 			{violations.length === 0 && notices.length === 0 && [<dt>The rules</dt>, <dd>require nothing else.</dd>]}
-			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map(({ should, number, text, isBonus }) => [
-				<dt>It should</dt>,
+			{firstOfEachRule.slice(0, MAX_VIOLATIONS).map((rule) => [
+				<dt>Mistake</dt>,
 				<dd>
-					<b class={isBonus ? "" : "bad"}>{`${should}.`}</b>{" "}
-					<span class="soft">{`${isBonus ? "Bonus rule" : `Rule ${number}`}: ${text}`}</span>
+					<b class={rule.isBonus ? "" : "bad"}>{`It ${describeMistake(rule)}.`}</b>{" "}
+					<span class="soft">{rule.text}</span>
 				</dd>,
 			])}
 		</dl>

@@ -5,6 +5,7 @@ import { sum } from "../../common/sum.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, timeSince } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
+import { describeMistake } from "../model/assignment.ts";
 import { type ForeignNode, network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { Log, type LogProps } from "./log.tsx";
@@ -90,13 +91,13 @@ export function NodeCard({ node, ...logProps }: LogProps & { readonly node: Node
 function FirstMistake({ node, view }: Pick<LogProps, "view"> & { readonly node: NodeRecord }) {
 	const newestFirst = [...view.callsOf(node)].toReversed();
 	const mistakes = newestFirst.flatMap(([line, { mistake, error, refusal }]) =>
-		mistake === undefined ? [] : { ...mistake, line, error, refusal },
+		mistake === undefined ? [] : { mistake, line, error, refusal },
 	);
-	const [{ line, should, error, refusal } = {}] = mistakes.toSorted((a, b) => a.number - b.number);
+	const [{ mistake, line, error, refusal } = {}] = mistakes.toSorted((a, b) => a.mistake.number - b.mistake.number);
 	if (line?.kind !== "message") return null;
 
 	const message = `${line.type}${line.data === null ? "" : ` ${line.data}`} from ${network.shortNameOf(line.from)}`;
-	const outcome = error === undefined ? `should ${should}.` : `failed: ${error}`;
+	const outcome = error === undefined ? `${describeMistake(mistake!)}.` : `failed: ${error}`;
 	const text = refusal === undefined ? `On ${message}, your code ${outcome}` : `${refusal} (on ${message}).`;
 	return <p class="bad first-mistake">{text}</p>;
 }

@@ -7,6 +7,7 @@ import type { Message } from "../../status/message-entries.ts";
 import { formatDate, formatRowTime, nodeColour } from "../common/format.ts";
 import { isSlowTest } from "../../teaching/exercise/errors.ts";
 import { classes } from "../common/ui.tsx";
+import { describeMistake } from "../model/assignment.ts";
 import { groupOf, isCatchUp, isCopyOf, isIntroduction, type Line } from "../model/log-lines.ts";
 import type { LogView } from "../model/log-view.ts";
 import { network } from "../model/network.ts";
@@ -84,10 +85,10 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 	const drawNotes = (message: Message) => {
 		const decided = describeDecisions(node.decisionsOn(message), message);
 		const call = newestMistakes.has(message) ? calls.get(message) : undefined;
-		const should = (call?.error ?? call?.refusal) === undefined ? call?.mistake?.should : undefined;
+		const mistake = (call?.error ?? call?.refusal) === undefined ? call?.mistake : undefined;
 		return [
 			decided !== "" && <span class="note">{decided}</span>,
-			should !== undefined && <span class="note bad">{`your code should ${should}`}</span>,
+			mistake !== undefined && <span class="note bad">{`your code ${describeMistake(mistake)}`}</span>,
 		];
 	};
 

@@ -125,7 +125,7 @@ test("hints come in steps, and the report says how to get the next", async () =>
 	const { stdout } = await judge(file);
 	expect(stdout).toMatch(/Hint 1 +Every message[^]*There are more hints: add --hints 2/);
 	expect(stdout).not.toContain('"hear"');
-	expect((await judge("--hints", "3", file)).stdout).toMatch(/Hint 2 +You need[^]*Hint 3 +One way is to[^\n]*\n$/);
+	expect((await judge("--hints", "3", file)).stdout).toMatch(/Hint 2 +You need[^]*Hint 3 +For comparison[^\n]*\n$/);
 });
 
 test("a student has one row if the shell lists the class's folders or files", async () => {

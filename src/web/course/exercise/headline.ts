@@ -7,18 +7,17 @@ import { CHALLENGE } from "../../../teaching/exercise/challenge.ts";
 import type { Outcome, Result } from "../../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
 import {
-	describeCost,
 	DOES_NOT_RUN,
-	floodHeadline,
+	FAILS,
+	FLOOD,
 	forgettingHeadline,
 	type Headline,
-	noSpreadHeadline,
+	NO_SPREAD,
 	SOME_RULES_FAIL,
-	workingHeadline,
+	workingTitle,
 } from "../../../teaching/exercise/headlines.ts";
-import { firstFailing, isFinished } from "../../../teaching/exercise/rules.ts";
+import { isFinished, runsNetwork } from "../../../teaching/exercise/rules.ts";
 import {
-	connectedCount,
 	FIRST_ID,
 	isOffline,
 	NODE_COUNT,
@@ -27,11 +26,12 @@ import {
 	type Trace,
 	viewOfNode,
 } from "../../../teaching/exercise/trace.ts";
-import { nameOf, namesOf } from "../../../teaching/exercise/words.ts";
+import { formatCount, nameOf, namesOf } from "../../../teaching/exercise/words.ts";
 
 /** The time that a prime needs to spread. The headline ignores primes found closer than this to the end of the run. */
 const MIN_SPREAD_MS = 4_000;
 
+const NODES = Array.from({ length: NODE_COUNT }, (_, node) => node);
 const DEAD = namesOf(CHURN.dying.map((node) => FIRST_ID + node));
 const NEWCOMER = nameOf(FIRST_ID + CHURN.newcomer);
 
@@ -53,33 +53,34 @@ export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 
 function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	const primes = spreadOfPrimes(trace).filter(({ at }) => at < trace.durationMs - MIN_SPREAD_MS);
-	if (failed !== null) return ["Your function fails.", "The message goes unanswered, and the node keeps running."];
+	if (failed !== null) return FAILS;
 	if (trace.floodedAt !== null) {
-		return floodHeadline(trace.messages.length, trace.floodedAt / 1_000, sum(primes.map(({ reached }) => reached)));
-	}
-	if (connectedCount(trace) < NODE_COUNT / 2) {
-		return forgettingHeadline(TIMING.staleAfterMs / 1_000, trace.contacts.length > 0);
+		const traffic = `${formatCount(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
+		return [FLOOD, `${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them delivered a new prime.`];
 	}
 
-	const spread = typicalSpread(primes) ?? { reached: 0, messages: 0 };
+	const connected = NODES.filter((node) => viewOfNode(trace, node, trace.durationMs).peers.length > 0);
+	if (connected.length < NODE_COUNT / 2) return forgettingHeadline(TIMING.staleAfterMs / 1_000);
+
+	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
+	const cost = `A typical prime reaches ${plural(reached, "other node")}, with ${plural(messages, "message")}.`;
 	if (trace.outages.length > 0) {
-		const keepsHardRules = isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
-		const title = keepsHardRules ? "Your network survives churn." : SOME_RULES_FAIL;
+		const title = runsNetwork(statuses) ? "Your network survives churn." : SOME_RULES_FAIL;
 		const churn = `${DEAD} left and were evicted, and ${NEWCOMER} joined.`;
-		return describeHarm(trace) ?? [title, `${churn} ${describeCost(spread)}`];
+		return describeHarm(trace) ?? [title, `${churn} ${cost}`];
 	}
 
 	// Report that primes don't spread only if they miss at least two nodes. Even with correct code, the ttl may run out
 	// before the most distant node.
 	const others = NODE_COUNT - 1;
-	if (!isFinished(statuses) && spread.reached < others - 1) return noSpreadHeadline(spread.reached, others);
-	return workingHeadline(NODE_COUNT, isFinished(statuses), spread);
+	if (isFinished(statuses) || reached >= others - 1) return [workingTitle(NODE_COUNT, statuses), cost];
+	return [NO_SPREAD, `A new prime reaches ${reached} of ${plural(others, "other node")}.`];
 }
 
 /** Returns a headline if the student's code kept dead peers or ignored the node that joined late; otherwise null. */
 function describeHarm(trace: Trace): Headline | null {
 	const isDead = (node: number): boolean => isOffline(trace, node, trace.durationMs);
-	const living = Array.from({ length: NODE_COUNT }, (_, node) => node).filter((node) => !isDead(node));
+	const living = NODES.filter((node) => !isDead(node));
 	const peerLists = living.map((node) => viewOfNode(trace, node, trace.durationMs).peers.map(({ peer }) => peer));
 	const outdated = peerLists.filter((peers) => peers.some(isDead)).length;
 	const lost = trace.messages.filter(({ isLost }) => isLost).length;

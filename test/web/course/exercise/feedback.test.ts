@@ -213,7 +213,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(feedback.hints).toEqual([
 			expect.stringMatching(/^Every message/),
 			expect.stringMatching(/^You need [^({]*$/),
-			expect.stringMatching(/^One way is to .*[({]/),
+			expect.stringMatching(/^For comparison, .*[({]/),
 		]);
 	});
 
@@ -344,7 +344,7 @@ test.each([
 test("no hint asks for what is already written", async () => {
 	const { text } = await tryCode(change(solutionOf("js"), [JS_HEAR, `${JS_HEAR}\nactions.pop();`]), "js");
 	expect(text).toMatch(/^Next rule: The sender/);
-	expect(text).not.toContain("One way is to");
+	expect(text).toMatch(/Follow this call through your code.*\nFor comparison, /);
 });
 
 test.each([
