@@ -4,6 +4,7 @@
 import type { Message, Prime } from "../../protocol/respond.ts";
 import { withoutComments } from "../../respond/source-text.ts";
 import type { Code } from "./languages.ts";
+import { LARGE_EXPONENTS } from "./program.ts";
 import type { Routine, RuleId } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
 import { nameOf, namesOf } from "./words.ts";
@@ -41,15 +42,6 @@ const STRANGER = FIRST_ID + 4;
 const SMALL = 3;
 const USUAL = 13;
 const LARGE = 17;
-/**
- * Exponents that real nodes reach within minutes, each with the one before it. 2^p overflows an integer at the first,
- * and a double at the second. Code that tests the prime may run out of time on one, and is then spared the later ones.
- */
-export const LARGE_EXPONENTS: ReadonlyMap<number, number> = new Map([
-	[127, 107],
-	[2_203, 1_279],
-	[11_213, 9_941],
-]);
 /** The msg_id of most messages. */
 const USUAL_ID = 7;
 

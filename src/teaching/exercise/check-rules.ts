@@ -1,10 +1,10 @@
 // Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For the rule to work on
 // next, it keeps the simplest call that breaks it.
 import { Attribution } from "./attribution.ts";
-import { type Case, casesFor, LARGE_EXPONENTS } from "./cases.ts";
+import { type Case, casesFor } from "./cases.ts";
 import { violationsOf } from "./expectations.ts";
 import type { Code } from "./languages.ts";
-import type { Program } from "./program.ts";
+import { LARGE_EXPONENTS, type Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
 import { breaks, caseRunner, hasThrown, passes, type Run, type Trial } from "./trial.ts";
 

@@ -4,7 +4,7 @@ import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished } from "../exercise/rules.ts";
 import { adviceOnHang, describeHang } from "../exercise/errors.ts";
 import type { Language } from "../exercise/languages.ts";
-import { LARGE_EXPONENTS } from "../exercise/cases.ts";
+import { LARGE_EXPONENTS } from "../exercise/program.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";

@@ -2,7 +2,7 @@
 // version. A worker whose heartbeats stop is terminated, but that does not prove a hang: the device may just be busy.
 // So the code is run again, with the worker reporting the start and end of every call after the point of its last
 // heartbeat. A hang is reported only if the worker goes silent again inside a call.
-import { LARGE_EXPONENTS } from "../../../teaching/exercise/cases.ts";
+import { LARGE_EXPONENTS } from "../../../teaching/exercise/program.ts";
 import type { Outcome } from "../../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
