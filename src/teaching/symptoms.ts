@@ -93,7 +93,7 @@ export class Symptoms {
 			if (headline !== null) return { symptom, title: headline[0], caption: hasFailed ? FAILS.join(" ") : headline[1] };
 		}
 
-		const working: Headline = [workingTitle(nodes.length, statuses), "The nodes accept each other's primes."];
+		const working: Headline = [workingTitle(nodes.length, statuses), "Nodes have accepted each other's primes."];
 		const [title, caption] = hasFailed ? FAILS : isGossiping(observation) ? working : WAITING;
 		return { symptom: null, title, caption };
 	}
