@@ -117,7 +117,8 @@ it.for([
 			return new Factoring({ ...factoringOptions(), costs }).trialLimit(exponent);
 		};
 		const typical = worthwhileK(kernel, exponent, new CostModel().testSeconds(exponent));
-		expect(limitAt(100)).toBeLessThanOrEqual(factor * typical);
+		// Both limits are rounded down, so the typical one is up to 1 below its exact value.
+		expect(limitAt(100)).toBeLessThan(factor * (typical + 1));
 		expect(limitAt(1_000)).toBe(limitAt(100));
 	},
 );
