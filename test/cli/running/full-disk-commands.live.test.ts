@@ -16,8 +16,11 @@ const skipReason = diskSkipReason();
 
 vi.setConfig({ testTimeout: 240_000 });
 
-/** A known prime, so that no factor ends its test. */
-const EXPONENT = 216_091;
+/**
+ * A known prime, so that no factor ends its test. The test is long on any machine: a pause forgets a short test that
+ * has only just started, which leaves nothing to drop.
+ */
+const EXPONENT = 756_839;
 const bed = new TestBed();
 let disk: SmallDisk | undefined;
 afterEach(async () => {
@@ -38,7 +41,7 @@ async function openDisk(): Promise<[SmallDisk, ProcessOptions]> {
 
 it("status, pause, drop and leave work on a full disk", skipFor(skipReason), async () => {
 	const [small, onDisk] = await openDisk();
-	const hunt = `--data-dir gimps-data --workers 1 --from ${EXPONENT} --to ${EXPONENT} --throttle 5 --prove-above 0`;
+	const hunt = `--data-dir gimps-data --workers 1 --from ${EXPONENT} --to ${EXPONENT} --throttle 20 --prove-above 0`;
 	const node = await bed.node(hunt.split(" "), onDisk);
 	await until("it squares", async () => (await node.state()).search.squarings_done > 0);
 
