@@ -60,6 +60,15 @@ it("an old prime changes its finder only once there is evidence", () => {
 	expect(findersSentTo(withKey)).toEqual([7]);
 });
 
+it("a change of finder does not extend the time in which an old prime can change it without evidence", () => {
+	const { node, announce } = start();
+	for (const id of [9, 8, 7]) {
+		announce(id);
+		node.pass(20 * SECOND);
+	}
+	expect(node.events("finder-settled")).toMatchObject([{ exponent: PRIME, originator: 8 }]);
+});
+
 it.for([
 	["above its largest prime", 11_213],
 	["that it knows to be composite", 4_259],
