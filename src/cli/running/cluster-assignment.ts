@@ -8,7 +8,7 @@ import { UsageError } from "../../options/reading.ts";
 import { atExit } from "../../platform/at-exit.ts";
 import { type Assignment, isUnreported, writeStarter } from "../../teaching/assignment.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
-import { describeCheck } from "../../teaching/exercise/languages.ts";
+import { describeCheck } from "../../teaching/exercise/report-words.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";
 import type { StarterKind } from "../../teaching/exercise/starters.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";

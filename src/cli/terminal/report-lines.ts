@@ -1,15 +1,8 @@
 // Renders the checker's report on a student's solution (which rules pass, and what to fix next) for the terminal: for
 // `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
-import {
-	ALL_RULES,
-	firstFailing,
-	isFinished,
-	REQUIRED_RULES,
-	type Status,
-	withCheckNote,
-} from "../../teaching/exercise/rules.ts";
-import { withAnswerAsHint } from "../../teaching/exercise/words.ts";
+import { ALL_RULES, firstFailing, isFinished, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
+import { withAnswerAsHint, withCheckNote } from "../../teaching/exercise/report-words.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";
 import { LABEL_COLUMNS, labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";

@@ -21,8 +21,3 @@ export function uncomment(line: string, language: Language): string {
 	// Remove the comment mark. If an odd number of spaces follows it, also remove one space; the rest is indentation.
 	return line.replace(new RegExp(`${COMMENT[language]}( (?=(  )*[^ ]))?`), "");
 }
-
-/** What a student is waiting for until the verdict on this file appears. Each check gets a new interpreter. */
-export function describeCheck(file: string): string {
-	return /\.py$/i.test(file) ? "starting Python and checking" : "checking";
-}

@@ -114,11 +114,6 @@ export const DONE = `Done: ${REQUIRED_RULES.length} of ${REQUIRED_RULES.length}.
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
 
-/** A rule's text for a list of rules, which says so if the rule was not checked. */
-export function withCheckNote(text: string, status: string | undefined): string {
-	return status === "waits" ? `${text} (not checked)` : text;
-}
-
 /**
  * Returns the failing rule that the student should work on next. The bonus rule is chosen only if no other rule fails.
  */

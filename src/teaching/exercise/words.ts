@@ -10,11 +10,6 @@ const MAX_NODES = 1_000;
 /** The most nodes that a sentence lists by name. A longer list becomes a count. */
 const MAX_NAMES = 5;
 
-interface AdviceText {
-	readonly details: readonly { readonly label: string; readonly text: string }[];
-	readonly hints: readonly string[];
-}
-
 /** Returns a node's label. A number that is not a node id, which a function may use by mistake, is shown as it is. */
 export function nameOf(id: number): string {
 	return id >= FIRST_ID && id < FIRST_ID + MAX_NODES ? nodeLabel(id, defaultName(id)) : String(id);
@@ -73,16 +68,6 @@ export function describeActions({ actions, refused, wrongValues, error }: CallRe
 	for (const [what, to] of recipients) parts.push(`${what} to ${namesOf(to)}`);
 	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
 	return [...parts, ...wrongParts].join("; ") || "did nothing";
-}
-
-/** Moves the lines of some advice that say what the code should do to the start of its first hint. */
-export function withAnswerAsHint<Advice extends AdviceText>(advice: Advice): Advice {
-	const answers = advice.details.filter(({ label }) => label === "It should" || label === "Not done");
-	if (answers.length === 0) return advice;
-
-	const [idea = [], ...laterHints] = advice.hints;
-	const hint = [answers.map(({ text }) => `It should ${text}`), idea].flat().join(" ");
-	return { ...advice, details: advice.details.filter((each) => !answers.includes(each)), hints: [hint, ...laterHints] };
 }
 
 export function formatCount(count: number): string {

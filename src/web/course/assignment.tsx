@@ -1,8 +1,7 @@
 // The top of the dashboard in `gimps-node cluster --respond FILE`: which rules the student's file follows, the advice
 // on the next one, and the errors that the real nodes have had with it.
 import { useState } from "preact/hooks";
-import { describeCheck } from "../../teaching/exercise/languages.ts";
-import { withCheckNote } from "../../teaching/exercise/rules.ts";
+import { describeCheck, withCheckNote } from "../../teaching/exercise/report-words.ts";
 import { classes } from "../common/ui.tsx";
 import { network, type ShownAssignment } from "../model/network.ts";
 import "./assignment.css";

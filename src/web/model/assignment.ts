@@ -1,7 +1,7 @@
 // Prepares the check of a student's file (`gimps-node cluster --respond FILE`) for display on the dashboard: the rules
 // that pass, the advice, and the nodes' errors.
 import { isSlowTest, reportsError } from "../../teaching/exercise/errors.ts";
-import { withAnswerAsHint } from "../../teaching/exercise/words.ts";
+import { withAnswerAsHint } from "../../teaching/exercise/report-words.ts";
 import { network, type ShownAssignment } from "./network.ts";
 import type { BrokenRule } from "./rule-check.ts";
 

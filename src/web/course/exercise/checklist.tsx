@@ -3,14 +3,8 @@
 import type { ComponentChildren } from "preact";
 import { formatInt } from "../../common/format.ts";
 import { type Score, TARGETS } from "../../../teaching/exercise/challenge.ts";
-import {
-	firstFailing,
-	HARD_RULES,
-	type Rule,
-	RULES,
-	type Statuses,
-	withCheckNote,
-} from "../../../teaching/exercise/rules.ts";
+import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "../../../teaching/exercise/rules.ts";
+import { withCheckNote } from "../../../teaching/exercise/report-words.ts";
 
 interface RulesProps {
 	/** The status of each rule; null until there is a result. */
