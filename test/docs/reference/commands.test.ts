@@ -30,8 +30,8 @@ const GUIDES: Record<string, string[]> = {
 	torture: ["hunting/single-numbers"],
 };
 
-/** These commands share most options with `run`. Their sections only name those, unless help or default differ. */
-const LIKE_RUN = ["cluster", "join"];
+/** These commands share many options with `run`. Their sections only name those, unless help or default differ. */
+const LIKE_RUN = ["cluster", "join", "dashboard", "class", "work"];
 /** What the list of shared options does not tell. */
 const DIFFERENCES_FROM_RUN: Readonly<Record<string, string[]>> = {
 	cluster: ["With `-- COMMAND`, options for nodes are not passed to your program."],
