@@ -25,6 +25,10 @@ const GRACE_SECONDS = 1_800;
 /** A terminal, a service manager or Slurm sends these to all processes of the program, even one that is starting. */
 const STOP_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGTERM", "SIGINT", "SIGHUP"];
 
+const children = new Set<ChildProcess>();
+// Ctrl-Z stops the children too, but `kill -CONT` resumes only this process. They would then be killed as hung.
+process.on("SIGCONT", () => children.forEach((child) => child.kill("SIGCONT")));
+
 /** How a process ended. */
 export interface ProcessEnd {
 	/**
@@ -75,21 +79,24 @@ export class ComputeProcess {
 		});
 		void promise.then(cancelKill);
 
-		if (IS_WATCHED_BY_PARENT && child.pid !== undefined) {
-			const onChange = (isStarved: boolean): void => listener.onReport({ type: "starvation", isStarved });
-			const timer = watchStarvation(settings, onChange, child.pid);
-			void promise.then(() => clearInterval(timer));
-		}
-
 		let isHung = false;
 		if (child.pid !== undefined) {
+			const onChange = (isStarved: boolean): void => listener.onReport({ type: "starvation", isStarved });
+			const starvation = IS_WATCHED_BY_PARENT ? watchStarvation(settings, onChange, child.pid) : undefined;
+
 			this.#hangs = new HangDetector(child.pid, HANG_LIMITS, () => {
 				isHung = true;
 				this.kill();
 				listener.onHang();
 			});
 			this.#hangs.start();
-			void promise.then(() => this.#hangs?.stop());
+
+			children.add(child);
+			void promise.finally(() => {
+				clearInterval(starvation);
+				this.#hangs?.stop();
+				children.delete(child);
+			});
 		}
 
 		let hasStarted = false;

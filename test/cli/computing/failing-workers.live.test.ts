@@ -120,12 +120,13 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		await until("the worker has ended", () => !isAlive(worker));
 	});
 
-	it("is told from one whose whole program is suspended", async () => {
+	it.for(["fg", "kill -CONT"])("is told from one whose whole program is suspended until %s", async (how) => {
 		const command = bed.run(["test", "216091", "--data-dir", bed.folder()]);
 		await workersOf(command);
 		const resume = await suspend(command.pid);
 		await sleep(1_000 * (HANG_LIMITS.idleSeconds + 5));
-		resume();
+		if (how === "fg") resume();
+		else command.child.kill("SIGCONT");
 
 		expect((await command.ended).code).toBe(0);
 		expect(command.stderr).not.toMatch(/stopped responding|died/);
