@@ -70,9 +70,7 @@ export type ProofFile = Awaited<ReturnType<typeof openProof>>;
  * EngineError if it cannot be read.
  */
 export async function openProof(path: string) {
-	const explain = (error: unknown): unknown =>
-		isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
-	const file = await open(path, "r").catch((error: unknown) => Promise.reject(explain(error)));
+	const file = await open(path, "r").catch((error: unknown) => rethrowExplained(error, path));
 
 	try {
 		const stats = await file.stat();
@@ -106,8 +104,13 @@ export async function openProof(path: string) {
 		return { header, residue, [Symbol.asyncDispose]: () => file.close() };
 	} catch (error) {
 		await file.close();
-		throw explain(error);
+		return rethrowExplained(error, path);
 	}
+}
+
+/** Turns a file error into an EngineError, because any other error crashes the compute process. */
+export function rethrowExplained(error: unknown, path: string): never {
+	throw isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
 }
 
 /**

@@ -9,6 +9,7 @@
 // transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
+import { pipeline } from "node:stream/promises";
 import { checksumOfResult, isIntact, resultWithChecksum, withChecksum } from "../checksums.ts";
 import { EngineError, NotAProofError, type ProofVerdict } from "../engine.ts";
 import { now } from "../host/machine.ts";
@@ -20,7 +21,14 @@ import { BigIntSquarer } from "../squaring/bigint-squarer.ts";
 import { ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.ts";
 import { areCongruent, fermatVerdict, type Outcome, RESIDUE_TYPE } from "./fermat-verdict.ts";
 import { loadPower, multiplyBy, POWER_SLOTS } from "./powers.ts";
-import { Challenge, openProof, PROOF_VERSION, type ProofFile, type ProofHeader } from "./proof-file.ts";
+import {
+	Challenge,
+	openProof,
+	PROOF_VERSION,
+	type ProofFile,
+	type ProofHeader,
+	rethrowExplained,
+} from "./proof-file.ts";
 import { InvalidProofError } from "./proved-number.ts";
 import { type Folded, type SaveContext, VerificationSaves } from "./verification-saves.ts";
 
@@ -322,6 +330,6 @@ function foldedFrom(a: Uint8Array, b: Uint8Array, steps: number, save: StageSave
 
 async function md5Of(path: string): Promise<string> {
 	const hash = createHash("md5");
-	for await (const chunk of createReadStream(path)) hash.update(chunk);
+	await pipeline(createReadStream(path), hash).catch((error: unknown) => rethrowExplained(error, path));
 	return hash.digest("hex");
 }

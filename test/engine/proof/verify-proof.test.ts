@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { EngineError } from "../../../src/engine/engine.ts";
+import { verifyProof } from "../../../src/engine/proof/verify-proof.ts";
 import { seeded } from "../reference.ts";
 import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./reference-proof.ts";
-import { verifyBytes, verifyFile } from "./verify-in-process.ts";
+import { squarers, verifyBytes, verifyFile } from "./verify-in-process.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 
@@ -33,6 +35,14 @@ describe("a valid proof", () => {
 			proof: { power: 5, hashSize: 64 },
 		});
 		expect(verdict.number).toMatch(/^\(F14\)\//);
+	});
+
+	it("that is deleted during its check is no bug of the compute process", async () => {
+		const path = join(folder, "deleted.proof");
+		await writeFile(path, await readFile(F14));
+		const silent = { onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} };
+		const context = { ...silent, signal: new AbortController().signal, squarers, checkRequirements: () => rm(path) };
+		await expect(verifyProof(path, context)).rejects.toThrow(EngineError);
 	});
 
 	it.each([
