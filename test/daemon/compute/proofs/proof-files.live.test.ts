@@ -212,7 +212,9 @@ test("a stored proof that is being exported again outlasts the proofs that are c
 	const files = open({}, 1.5 * CONTENT.length, { workers: 0, club: { keyOf: () => undefined } });
 	const old = await receive(files, undefined, 1);
 	await writeFile(join(folder, `${old.hash}.exported`), "");
+	const before = stored;
 	await files.holdForExport(old.hash);
+	expect(stored, "the folder is not listed again for each proof").toBe(before);
 
 	const collected = await receive(files, undefined, 2);
 	expect(stored.hashes).toEqual(new Set([old.hash, collected.hash]));
