@@ -23,15 +23,13 @@ export function begunExponents(dataDir: string): number[] {
 	return [...new Set(names.flatMap((name) => /^M(\d+)-/.exec(name)?.[1] ?? []))].map(Number).toSorted((a, b) => a - b);
 }
 
-/** Whether the folder has a work file for this exponent. `work`, such as "cert", "ll" or "p-1", selects one kind. */
+/**
+ * Whether the folder has a work file for this exponent, or may have one because it cannot be read. `work`, such as
+ * "cert", "ll" or "p-1", selects one kind.
+ */
 export function hasBegun(dataDir: string, exponent: number, work = ""): boolean {
-	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(`M${exponent}-${work}`));
-}
-
-/** Like hasBegun(), but also true if the folder cannot be read. Use it before work is given up. */
-export function mayHaveBegun(dataDir: string, exponent: number): boolean {
 	const names = (): string[] => attempt(() => readdirSync(testsFolder(dataDir)), [], isMissingFile);
-	return attempt(() => names().some((name) => name.startsWith(`M${exponent}-`)), true);
+	return attempt(() => names().some((name) => name.startsWith(`M${exponent}-${work}`)), true);
 }
 
 /** Whether the folder has a save of the verification of any proof. */

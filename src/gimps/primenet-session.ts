@@ -10,7 +10,7 @@ import { excerpt } from "../common/printable-name.ts";
 import { EngineError } from "../engine/engine.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { hasPrime95Save } from "../engine/prime95-import.ts";
-import { hasBegun, mayHaveBegun } from "../engine/saved-work.ts";
+import { hasBegun } from "../engine/saved-work.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { type CertAssignment, idOfLine, parseLine, serverId, Unsupported } from "./assignment.ts";
@@ -215,7 +215,7 @@ export class PrimeNetSession {
 		// Keep the assignment if another line has the same exponent: --unreserve takes only an exponent, so AutoPrimeNet
 		// could return the wrong one.
 		const isShared = (await folder.read()).linesAbout(exponent).some((line) => idOfLine(line) !== id);
-		if (isShared || mayHaveBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
+		if (isShared || hasBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
 
 		signal.throwIfAborted();
 		log(`M${exponent}: returning it to the GIMPS server, because it cannot run here and has not been started`);

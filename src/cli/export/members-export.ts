@@ -68,7 +68,7 @@ export class MembersExport {
 		for (const result of (ownBy.missing ?? []).filter((each) => folder.lacks(each))) {
 			const problem = await proofs.fetch(result.key, result.record.exponent, result.proof!);
 			if (problem !== null) this.#problems.set(result, problem);
-			await this.#addOwn([result]);
+			await this.#addOwn([problem === null ? result : { ...result, proof: undefined }]);
 		}
 
 		await this.#addOthers(othersBy.missing ?? [], factored);
@@ -154,6 +154,7 @@ export class MembersExport {
 			damaged: "the proof file is damaged; delete it and try again while the node is running",
 			false: "the proof is invalid or has a different residue",
 			failed: "the proof could not be checked",
+			deleted: "the node deleted the proof meanwhile, for example for another export; try again",
 			"unknown-program": `the journal does not record which program computed it; the verified proof and a result line with no program name are in ${this.#unknownProgram.path}`,
 		};
 		return reasons[reason];

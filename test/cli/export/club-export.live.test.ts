@@ -2,12 +2,15 @@
 import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { createEngine } from "../../../src/library/engine.ts";
 import type { JournalRecord } from "../../../src/search/record.ts";
 import { openIdentity } from "../../../src/storage/identity.ts";
 import { openNodeDatabase } from "../../../src/storage/node-database.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
+import { skipFor } from "../../helpers/skip.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { JournalMaker } from "../../storage/journal-maker.ts";
 import { runGimpsNode } from "../gimps-node.ts";
@@ -99,7 +102,7 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 
 	await Promise.all([dan.end("SIGTERM"), anna.end("SIGTERM")]);
 	deleteProofs();
-	expect(await exportTo(repeated, danDir, "--all", "--user=club")).toContain("the result has no proof");
+	expect(await exportTo(repeated, danDir, "--all", "--user=club")).toContain("found no proof for");
 	renameSync(ofAnna, join(danDir, "node-anna"));
 	writeFileSync(join(ofDan, "proofs", names[0]!), "cut off");
 	await exportTo(repeated, danDir, "--all");
@@ -138,6 +141,27 @@ test("an export says who has exported a proof that nobody has any more", async (
 	expect(report).toMatch(/skipped 2 tests from Dan .*: Dan has already exported the proof/);
 	expect(report).toMatch(/skipped 1 test from Dan \(M9749\): .*more members are online/);
 	expect(await exportTo(bed.folder(), danDir)).toMatch(/found no proof for 2 tests .*: Dan has already exported/);
+});
+
+test("an export that fills its disk names it, and releases no proof", skipFor(diskSkipReason()), async () => {
+	const [dataDir, disk] = [bed.folder(), await SmallDisk.open(bed.folder(), 24)];
+	onTestFinished(() => disk.close());
+	const node = await startNode([
+		"--from=9700",
+		"--to=9850",
+		"--prove-above=0",
+		"--workers",
+		"1",
+		"--data-dir",
+		dataDir,
+	]);
+	await node.logged("range settled");
+
+	const program = [...disk.program, process.execPath, CLI] as const;
+	const results = bed.run(["results", "--data-dir", dataDir, "--export", disk.folder], { program, tied: false });
+	expect((await results.ended).code).toBe(1);
+	expect(results.stderr).toContain(`the disk with ${disk.folder} is full: make room on it`);
+	expect(readdirSync(join(dataDir, `node-${node.port}`, "proofs")).join()).not.toContain(".exported");
 });
 
 test("a repeated export marks a proof that was fetched again, but only if the file itself was copied", async () => {

@@ -209,7 +209,8 @@ describe("gimps-node results", () => {
 		await database.write({ batches: [one.batch([[10_067, "F", "1234567"]])] });
 
 		const first = await results("--data-dir", folder, "--export", out, "--user", "me");
-		expect(first.stderr).toMatch(/^M10037: .* no proof\nfound no proof for 1 test .*\nadded 3 results and 1 proof/m);
+		expect(first.stderr).toMatch(/^found no proof for 1 test .*M10037.*\nadded 3 results and 1 proof/m);
+		expect(first.stderr, "it is reported once").not.toContain("M10037:");
 
 		const written = readFileSync(join(out, "results.json.txt"), "utf8");
 		expect(JSON.parse(`[${written.trim().split("\n").join()}]`)).toMatchObject([

@@ -206,11 +206,11 @@ test("saves that cannot be read or listed are neither deleted nor taken for abse
 	const source = (name: string) => JSON.stringify(new URL(`../../../src/engine/${name}.ts`, import.meta.url).href);
 	const script = `
 		const { removeFinishedSaves, removeSuperseded } = await import(${source("saves/remove-saves")});
-		const { mayHaveBegun } = await import(${source("saved-work")});
+		const { hasBegun } = await import(${source("saved-work")});
 		await removeSuperseded("tests", () => true);
 		fs.chmodSync("tests", 0o300);
 		await removeFinishedSaves("tests", 9941);
-		console.log(mayHaveBegun(".", 9941));`;
+		console.log(hasBegun(".", 9941));`;
 	const [file, ...args] = [...AS_USER, process.execPath, "--input-type=module", "-e", script];
 	const { stdout, stderr } = spawnSync(file, args, { cwd: folder, encoding: "utf8" });
 	expect(stdout, stderr).toBe("true\n");
@@ -231,4 +231,20 @@ test("results names the folder of a job that it may not read", async ({ skip }) 
 		expect((await results.ended).code).toBe(1);
 		expect(results.stderr).toMatch(/skipped (a|the) folder.*node-1\b/);
 	}
+});
+
+test("an export does not take proofs for missing if it may not read their folder", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
+	const [port, folder] = [await freePorts(), bed.folder()];
+	chownSync(folder, USER, USER);
+
+	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;
+	const search = ["--from=9719", "--to=9749", "--prove-above=0", "--nice=0", "--exit-when-done"];
+	await bed.run(["--port", `${port}`, "--data-dir", folder, ...search], options).ended;
+	chmodSync(join(folder, `node-${port}`, "proofs"), 0);
+
+	const results = bed.run(["results", "--data-dir", folder, "--export", "for-gimps"], options);
+	expect((await results.ended).code).toBe(1);
+	expect(results.stderr).toMatch(/permission denied .*chmod u\+rwx \S*proofs"/);
+	expect(readdirSync(join(folder, "for-gimps"))).not.toContain("results.json.txt");
 });
