@@ -2,7 +2,7 @@
 // nodes.
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
 import type { ClusterState } from "../../../src/http/contract.ts";
 import type { LogEntry, MessageEntry } from "../../../src/status/observations.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
@@ -111,6 +111,11 @@ beforeAll(async () => {
 		const known = await Promise.all([0, 1, 2].map((index) => peersOf(first + index)));
 		return known.every(({ length }) => length === 2);
 	});
+	// While a link is being set up, a node may defer a message, and so not count it when it arrives.
+	await until("the greetings are over", async () => {
+		const logs = await Promise.all([0, 1, 2].map((index) => messagesOf(first + index)));
+		return logs.flatMap((log) => log.slice(-16)).every(({ msg_type }) => ["PING", "PONG"].includes(msg_type));
+	});
 });
 
 afterAll(async () => {
@@ -120,6 +125,9 @@ afterAll(async () => {
 test("a pause holds back every message and evicts no peer; a step delivers the messages that were sent, but not the answers", async () => {
 	const evicted = evictions();
 	expect(await post("pause")).toBe(200);
+	onTestFailed(async () => {
+		await post("resume");
+	});
 
 	const before = await stableValue("the number of received messages", receivedCount);
 	await delay(PAUSE_MS);
