@@ -58,7 +58,6 @@ it.each([
 		isChecked: [CHECKED, 29, row.checked].includes(exponent),
 		isInUse: exponent === row.inUse,
 		isBeyondLimit: false,
-		isHeldForExport: false,
 		isFactored: exponent === row.factored,
 		holders: exponent === row.held ? ["ann"] : [],
 		isInClub: true,
