@@ -73,7 +73,7 @@ export function countDeliverable(folder: string): { readonly results: number; re
 	return { results: unsent.filter(isSendable).length, proofs: proofs.length };
 }
 
-function isSendable(line: ByteString): boolean {
+export function isSendable(line: ByteString): boolean {
 	const { program, worktype, text } = SENDABLE;
 	return text.test(line) || (program.test(line) && worktype.test(String(parseResult(line)["worktype"])));
 }

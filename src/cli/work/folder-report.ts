@@ -16,7 +16,7 @@ import { type ByteString, fromByteString } from "../../gimps/byte-string.ts";
 import { numberOf, parseResult, reportsMersennePrime } from "../../gimps/result.ts";
 import { savedProgress } from "../../gimps/saved-progress.ts";
 import { readText } from "../../gimps/text-file.ts";
-import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
+import { isSendable, REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
 import { UNCONFIRMED_FILE } from "../../gimps/work-folder.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
@@ -151,6 +151,7 @@ export async function workReport(
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings, setAside } = report;
 	const showsTimes = status?.isEstimateEarly !== true;
 	const advancing = new Set(paused === null ? workers.map(({ exponent }) => exponent) : []);
+	const unsendable = upload.unsent.filter((line) => !isSendable(line)).length;
 	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
 	return [
 		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
@@ -171,6 +172,7 @@ export async function workReport(
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
+		...(unsendable > 0 ? [`         AutoPrimeNet will never send ${unsendable} of these results`] : []),
 		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: see ${REJECTED_FILE} for the reasons`] : []),
 		...(running ? [`PID      ${status.pid}`] : []),
 		...report.notes.map((note) => `note     ${note}`),

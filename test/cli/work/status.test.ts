@@ -82,7 +82,11 @@ describe("the status of a work folder", async () => {
 		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(false);
 		put("worktodo.txt", "# mine\nTest=89\nTest=107\n");
 
-		const results = ['{"status":"P","exponent":61}', '{"status":"F","exponent":67}', '{"status":"C","exponent":71}'];
+		const results = [
+			{ status: "P", exponent: 61, worktype: "LL" },
+			{ status: "F", exponent: 67, worktype: "P+1" },
+			{ status: "C", exponent: 71, worktype: "PRP-3" },
+		].map((result) => JSON.stringify({ ...result, program: { name: "gimps-node" } }));
 		put("results.json.txt", `${results.join("\n")}\n`);
 		put("results_sent.txt", `${results[0]}\n`);
 		put("proof/71-5.proof", "");
@@ -95,6 +99,7 @@ describe("the status of a work folder", async () => {
 				"lines    2 left in worktodo.txt, all done in 2 h",
 				"results  3; prime: M61; with a factor: 1",
 				"to send  2 results, 1 proof",
+				"         AutoPrimeNet will never send 1 of these results",
 				`PID      ${process.pid}\n`,
 			].join("\n"),
 		);
