@@ -84,6 +84,12 @@ const MAX_MIDDLE_LENGTH = 2 ** 20;
 /** Further radix pairs for AVX-512. */
 const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = WIDE_POINT_COUNTS.map((points) => [points, 1] as const);
 
+/** With AVX-512, these pairs do the same as MIDDLE_RADIX_PAIRS for 1120K and 1440K words, which gains 7 % on Zen 5. */
+const WIDE_PAIRS_BY_LENGTH: Readonly<Record<number, typeof RADIX_PAIRS>> = {
+	[1120 * 1024]: [[10, 7]],
+	[1440 * 1024]: [[10, 9]],
+};
+
 const MIN_GROUP_COLUMNS = 4;
 
 /** Returns all shapes for this length that may be the fastest. */
@@ -121,7 +127,7 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 function radixPairsFor(length: number, lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
 	if (independentLanes) return laneRadixPairs(lanes);
 	const pairs = [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, ...(length <= MAX_MIDDLE_LENGTH ? MIDDLE_RADIX_PAIRS : [])];
-	if (isWide(lanes)) return [...WIDE_RADIX_PAIRS, ...pairs];
+	if (isWide(lanes)) return [...WIDE_RADIX_PAIRS, ...pairs, ...(WIDE_PAIRS_BY_LENGTH[length] ?? [])];
 	return length > MAX_SHORT_LENGTH ? [...pairs, ...NARROW_RADIX_PAIRS] : pairs;
 }
 

@@ -6,6 +6,7 @@ import { LENGTHS, type Shape } from "../../../src/engine/transform/shape.ts";
 
 const [K, MIB] = [2 ** 10, 2 ** 20];
 const SKYLAKE = { l2Bytes: MIB, l3Bytes: 32 * MIB };
+const ZEN_5 = { l2Bytes: MIB, l3Bytes: 32 * MIB };
 const groupBytes = ({ length, groups }: Shape) => (8 * length) / groups;
 const lengthsIn = (above: number, to: number) => LENGTHS.filter((length) => length > above && length <= to);
 
@@ -17,6 +18,18 @@ it.for([
 	expect(defaultShape(kibiwords * K, "native-512", 1, false, SKYLAKE)).toMatchObject(shape);
 });
 
+it.for([
+	[20, { points: 5, rowStages: 2, groups: 1 }],
+	[1120, { points: 10, rowStages: 5, groupColumns: 64 }],
+	[1440, { points: 10, rowStages: 5, groupColumns: 64 }],
+	[1792, { points: 7, rowStages: 5, groupColumns: 32 }],
+] as const)(
+	"for %iK words, the tuner tries the shape that was measured as the fastest on Zen 5",
+	([kibiwords, shape]) => {
+		expect(candidateShapes(kibiwords * K, "native-512", 1, ZEN_5)).toContainEqual(expect.objectContaining(shape));
+	},
+);
+
 it.for([MIB / 2, MIB, 2 * MIB])("with AVX-512, a group fits an L2 cache of %i bytes", (l2Bytes) => {
 	for (const length of lengthsIn(l2Bytes / 4, 1536 * K)) {
 		const shape = defaultShape(length, "native-512", 1, false, { ...SKYLAKE, l2Bytes });
@@ -27,6 +40,10 @@ it.for([MIB / 2, MIB, 2 * MIB])("with AVX-512, a group fits an L2 cache of %i by
 it("a matrix that overflows a small L3 cache gets narrow groups", () => {
 	expect(defaultShape(960 * K, "native-256", 1, false, SKYLAKE).groups).toBe(1);
 	expect(defaultShape(960 * K, "native-256", 1, false, { l2Bytes: MIB / 4, l3Bytes: 4 * MIB }).groupColumns).toBe(8);
+});
+
+it("with a small L3 cache, 1120K words don't get the first radix that needs wide groups", () => {
+	expect(defaultShape(1120 * K, "native-512", 1, false, { l2Bytes: MIB / 2, l3Bytes: 6 * MIB }).points).toBe(8);
 });
 
 it.for(VARIANTS)("$name: beyond the L2 cache, the tuner tries both a whole matrix and groups that fit", ({ name }) => {
