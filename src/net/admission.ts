@@ -27,12 +27,13 @@ export class ConnectionGate {
 		if (nowMs < (this.#bans.get(source) ?? 0)) return "banned";
 		this.#bans.delete(source);
 
-		const isShared = isInRoom || reachOf(host) === "private";
-		return this.#isWithinRate(source, nowMs, isShared) ? undefined : "too many connections a second";
+		// A private address may be a gateway, where one node that reconnects in a loop would use up the rate of all.
+		if (!this.#isPrivate && reachOf(host) === "private") return undefined;
+		return this.#isWithinRate(source, nowMs, isInRoom) ? undefined : "too many connections a second";
 	}
 
-	#isWithinRate(source: string, nowMs: number, isShared: boolean): boolean {
-		if (!isShared && !this.#isPrivate) return this.#strangerBucket(source, nowMs).take(nowMs);
+	#isWithinRate(source: string, nowMs: number, isInRoom: boolean): boolean {
+		if (!isInRoom && !this.#isPrivate) return this.#strangerBucket(source, nowMs).take(nowMs);
 		if (this.#isPrivate && !this.#strangerBucket(source, nowMs).hasToken(nowMs)) return false;
 		return this.#bucket(`crowd ${source}`, nowMs, CROWD_CONNECTION_RATE).take(nowMs);
 	}
