@@ -43,17 +43,22 @@ groups:
 
   # These rules read the file of `gimps-node work --metrics`, which must be scraped at least once a minute.
   # A killed process leaves its file behind, so `work` counts as running only while the time in the file changes.
+  # That takes two scrapes, and the latest one may still be under way, hence the three minutes.
   - name: gimps-work
     rules:
+      # `resets` counts the exits of work that fails soon after every restart.
       # To retire a work folder, delete its file and silence this alert for a day.
       - alert: GimpsWorkDown
         expr: >-
           last_over_time(gimps_work_running[1d])
-          unless (gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0)
+          unless (
+            gimps_work_running == 1 and changes(gimps_work_status_time_seconds[3m]) > 0
+            and resets(gimps_work_running[30m]) < 6
+          )
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "The work in {{ $labels.folder }} has stopped, or its metrics do not arrive."
+          summary: "The work in {{ $labels.folder }} has stopped, keeps restarting, or its metrics do not arrive."
 
       # Very short assignments can all be computed between two writes of the file.
       - alert: GimpsWorkIdle
@@ -61,8 +66,8 @@ groups:
           gimps_work_computing == 0
           and gimps_work_paused == 0
           and gimps_work_waiting_for_disk == 0
-          and changes(gimps_work_results_total[2m]) == 0
-          and gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0
+          and changes(gimps_work_results_total[3m]) == 0
+          and gimps_work_running == 1 and changes(gimps_work_status_time_seconds[3m]) > 0
         for: 1h
         labels: { severity: warning }
         annotations:
@@ -90,7 +95,7 @@ groups:
               unless ignoring (worker) max_over_time(gimps_work_paused[30m]) == 1
             )
           )
-          and on (instance, folder) (gimps_work_running == 1 and changes(gimps_work_status_time_seconds[2m]) > 0)
+          and on (instance, folder) (gimps_work_running == 1 and changes(gimps_work_status_time_seconds[3m]) > 0)
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -33,7 +33,7 @@ const PROGRESS = "gimps_work_stage_progress_ratio";
 const HEALTHY: Changes = { [CLOCK]: (minute) => 60 * minute, [PROGRESS]: (minute) => minute / 130_000 };
 const IDLE: Changes = { gimps_work_computing: from(0), [PROGRESS]: from(null) };
 
-const CASES: [name: string, changes: Changes, alert?: string][] = [
+const CASES: [name: string, changes: Changes, alert?: string | undefined, scrapeInterval?: string][] = [
 	["a long test", {}],
 	[
 		"a pause",
@@ -48,6 +48,9 @@ const CASES: [name: string, changes: Changes, alert?: string][] = [
 	["a reboot", { up: during(3, 0), gimps_: during(3, null) }],
 	["a clean restart of work", { gimps_work_running: during(3, 0), [CLOCK]: during(3, 60 * ONSET) }],
 	["a restart", { up: during(3, 0), gimps_node: during(3, null), [CLOCK]: during(3, 60 * ONSET) }],
+	["five restarts of work", { gimps_work_running: (minute) => (minute < 20 && minute % 4 === 2 ? 0 : 1) }],
+	// With a scrape every minute, the two latest finished ones can be over two minutes old and one minute old.
+	["a scrape that is under way at every evaluation", {}, undefined, "125s"],
 	["a short isolation", { [nodeWarning("no_peers")]: during(3, 1) }],
 	["a short warning", { [nodeWarning("unstable_link")]: during(20, 1) }],
 	["a killed node", { up: from(0), gimps_node: from(null) }, "GimpsNodeDown"],
@@ -62,6 +65,11 @@ const CASES: [name: string, changes: Changes, alert?: string][] = [
 	["killed work with a fast clock", { [CLOCK]: from(86_400), [PROGRESS]: from(0.5) }, "GimpsWorkDown"],
 	["work whose machine is off", { gimps_work: from(null) }, "GimpsWorkDown"],
 	["work that fails at every restart", { ...IDLE, gimps_work_running: from(0) }, "GimpsWorkDown"],
+	[
+		"work that fails two minutes after every restart",
+		{ gimps_work_running: (minute) => Math.sign(minute % 3) },
+		"GimpsWorkDown",
+	],
 	["idle work", IDLE, "GimpsWorkIdle"],
 	[
 		"stalled work with a slow clock",
@@ -134,7 +142,7 @@ describe("the alert rules", skipFor(skipReason), () => {
 		expect(new Set(CASES.flatMap(([, , alert]) => alert ?? []))).toEqual(new Set(names));
 	});
 
-	test.for(CASES)("handle %s", ([, changes, alert]) => {
+	test.for(CASES)("handle %s", ([, changes, alert, interval = "1m"]) => {
 		// The job has another name than in the manual, and `folder` goes last, so that `kind` follows the metric's name.
 		const lines = `up{} 1\n${metrics.node}${metrics.work.replaceAll(/\{(folder=".*?"),(.*)\}/g, "{$2,$1}")}`;
 		const samples = [...lines.matchAll(/^(up|gimps_\w+)\{(.*)\} (\S+)$/gm)].filter(
@@ -155,7 +163,7 @@ describe("the alert rules", skipFor(skipReason), () => {
 			exp_samples: alert === undefined ? [] : [{ labels: `{alertname="${alert}"}`, value: 1 }],
 		};
 		const file = join(bed.folder(), "test.yml");
-		const tests = [{ interval: "1m", input_series: series, promql_expr_test: [fired] }];
+		const tests = [{ interval, input_series: series, promql_expr_test: [fired] }];
 		writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));
 
 		const { stdout, stderr } = promtool(["test", "rules", file]);

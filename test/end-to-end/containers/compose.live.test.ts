@@ -3,6 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { loadCommands } from "../../../src/cli/commands.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "../../helpers/compose-file.ts";
 import { ROOT, type DaemonProcess } from "../../helpers/daemon-process.ts";
@@ -60,8 +61,13 @@ describe("docker-compose.yml", () => {
 
 // The health check passes at once for commands without an HTTP server ("healthy"), and otherwise
 // sends a request ("asked").
-describe("the image", () => {
+describe("the image", async () => {
+	// The script has its own list of flags, which must not miss a new one.
+	const [work] = await loadCommands("work");
+	const flags = Object.keys(work!.options).filter((name) => work!.options[name]!.isFlag);
+
 	test.each([
+		...flags.map((flag): [string, string] => [`gimps-node --${flag} work`, "healthy"]),
 		["node /usr/local/bin/gimps-node work --dir /data", "healthy"],
 		["/sbin/docker-init -- gimps-node dht", "healthy"],
 		["node /usr/local/bin/gimps-node class --name Ada --join lab1:7200", "healthy"],
