@@ -108,9 +108,10 @@ export function violationsOfRefused(testCase: Case, call: CallRecord, found: rea
 
 /** Reports that the code has marked a node as alive which is neither the sender nor the finder. */
 function violationsOfMark({ msg_type, msg_forwarder, msg_originator }: Message, { alive }: Effects): Violation[] {
-	// The code may have meant to mark the finder, which is another rule.
+	// With a single wrong mark, the code may have meant to mark the finder, which is another rule.
 	const hasMarkedFinder = msg_originator !== msg_forwarder && alive.includes(msg_originator);
-	if (msg_type === "PRIME" && !hasMarkedFinder) return [];
+	const others = new Set(alive.filter((peer) => peer !== msg_forwarder));
+	if (msg_type === "PRIME" && !hasMarkedFinder && others.size <= 1) return [];
 
 	const should = `mark only ${namesOf([...new Set([msg_forwarder, msg_originator])])} as alive`;
 	return [broken("alive", should, "A message says nothing about other nodes. A dead one would never be evicted.")];

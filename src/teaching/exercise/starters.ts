@@ -21,6 +21,7 @@ A message has six fields:
 
 const RULES = `The rules:
   1. Every message shows that its sender is alive. A node drops a peer that it has not marked as alive for 10 s.
+     No other node is marked, except by rule 4.
   2. A PING is answered with a PONG, which is a new message of your node. Nothing else is answered.
   3. A prime that is larger than your node's largest replaces it, and its finder gets the credit. If the prime is
      the same, the credit stays where it is, or goes to the finder with the lower id.
