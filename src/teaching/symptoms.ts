@@ -152,7 +152,7 @@ function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observatio
 		}
 
 		const refusals = mistakes.filter(({ kind, exponent }) => kind === "refused" && exponent === find.exponent);
-		const refusing = lacking.filter((id) => refusals.some(({ node }) => node === id));
+		const refusing = lacking.filter((id) => id !== find.finder && refusals.some(({ node }) => node === id));
 		if (refusing.length > 0 && breaks("accept", "duplicate")) {
 			return [NO_SPREAD, `${namesOf(refusing, nodes)} received 2^${find.exponent} - 1, but did not accept it.`];
 		}

@@ -6,6 +6,7 @@ import { describeMessageCount } from "../../status/merge-finds.ts";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
 import { creditedFinders, hasFalseCredit } from "../model/agreement.ts";
+import { runsFaultyCode } from "../model/assignment.ts";
 import { network, type ShownLink } from "../model/network.ts";
 import {
 	type Broadcast,
@@ -394,8 +395,8 @@ function describeSpread(broadcast: Broadcast): string {
 
 /** Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if there is none. */
 export function peerNotice(): ComponentChild {
-	// Skip the notices about silent peers while the cluster is paused, since every peer is silent then.
-	if (network.cluster?.is_paused === true) return falseClaimNotice();
+	// Every peer is silent while the cluster is paused, and a student's code may make a running peer look silent.
+	if (network.cluster?.is_paused === true || runsFaultyCode()) return falseClaimNotice();
 	return silenceNotice() ?? evictionNotice() ?? falseClaimNotice();
 }
 

@@ -5,6 +5,12 @@ import { withAnswerAsHint } from "../../teaching/exercise/report-words.ts";
 import { network, type ShownAssignment } from "./network.ts";
 import type { BrokenRule } from "./rule-check.ts";
 
+/** Whether the nodes run a student's code that is unfinished or harms the network, so that the usual causes may not apply. */
+export function runsFaultyCode(): boolean {
+	const assignment = network.cluster?.assignment;
+	return assignment != null && (assignment.report?.finished !== true || assignment.network.symptom !== null);
+}
+
 /** Says what is wrong with a call, in words that complete "Your code ...". Only a guided student gets the answer. */
 export function describeMistake({ number, isBonus, should }: BrokenRule): string {
 	if (network.cluster?.assignment?.is_guided === true) return `should ${should}`;

@@ -234,7 +234,12 @@ export function NodeId({ id }: { readonly id: number }) {
 export function textOf(row: Exclude<Row, Message>): string {
 	if (row.kind === "summary") return describeSummary(row);
 	if (row.kind === "output") return row.text;
-	if (row.kind === "eviction") return `evicted ${network.shortNameOf(row.peer)}: silent for too long`;
+	if (row.kind === "eviction") {
+		// A student's code may evict a peer that is not silent.
+		const cause = network.cluster?.assignment == null ? ": silent for too long" : "";
+		return `evicted ${network.shortNameOf(row.peer)}${cause}`;
+	}
+
 	const sender = row.peer === null ? "" : `\u2190 ${network.shortNameOf(row.peer)} `;
 	return sender + describeViolation(row.error.slice(0, 300)) + (row.hint === "" ? "" : ` (${row.hint})`);
 }
