@@ -214,8 +214,8 @@ def provided_globals(port, module, file):
     )
 
 
-def describe_exception(error: BaseException, file: str) -> str:
-    """Returns the exception's type and text, after the innermost line of the user's file that led to it."""
+def lines_in(error: BaseException, file: str) -> list[int]:
+    """The lines of the user's file in the traceback, outermost first."""
     lines = []
     for frame, line in traceback.walk_tb(error.__traceback__):
         # What send_message_to refuses is a mistake of its caller.
@@ -223,6 +223,12 @@ def describe_exception(error: BaseException, file: str) -> str:
             break
         if frame.f_code.co_filename == file:
             lines.append(line)
+    return lines
+
+
+def describe_exception(error: BaseException, file: str) -> str:
+    """Returns the exception's type and text, after the innermost line of the user's file that led to it."""
+    lines = lines_in(error, file)
     # An exception that was never raised has no traceback, so name the line that logs it.
     lines = lines or [line for frame, line in traceback.walk_stack(sys._getframe()) if frame.f_code.co_filename == file][:1]
     place = f"{file}:{lines[-1]}: " if lines else ""

@@ -12,7 +12,7 @@ import traceback
 
 from . import fields, files, interrupt, libraries, runtime
 from .files import write_folder  # For JavaScript.
-from .node import Node
+from .node import Node, lines_in
 
 PARAMETERS = "msg_type, msg_id, msg_forwarder, msg_originator, ttl, data"
 PROVIDED_FUNCTIONS = ("send_message_to", "update_last_heard_from", "log_message", "log_error")
@@ -106,7 +106,7 @@ class Program:
     def skip_statement(self, tree, error):
         """A whole program may need packages, files, input and environment variables for parts that never run
         here. That is an error only once a function uses what is missing. Returns False for any other error."""
-        cause, lines = self.cause_of(error), self.lines_in(error)
+        cause, lines = self.cause_of(error), lines_in(error, self.file)
         is_missing = isinstance(cause, (ImportError, OSError, EOFError)) or (isinstance(cause, KeyError) and "environ" in self.source)
         if "flask" not in self.imports or not lines or not is_missing:
             return False
@@ -140,7 +140,7 @@ class Program:
     def describe(self, error, function):
         if isinstance(error, SyntaxError) and error.filename == self.file:
             return {"reason": f"{type(error).__name__}: {error.msg}", "line": error.lineno}
-        lines = self.lines_in(error)
+        lines = lines_in(error, self.file)
         # Without a line of the user's, the function could not be called, as with a wrong number of parameters.
         line = lines[-1] if lines else self.lines_of_functions.get(function)
         # Unlike str(), this adds Python's "Did you mean" to a misspelt name.
@@ -155,17 +155,6 @@ class Program:
 
     def cause_of(self, error):
         return self.missing.get(error.name, error) if isinstance(error, NameError) else error
-
-    def lines_in(self, error):
-        """The lines of the user's file in the traceback, outermost first."""
-        lines = []
-        for frame, line in traceback.walk_tb(error.__traceback__):
-            # What send_message_to refuses is a mistake of its caller.
-            if frame.f_code.co_name == "send_message_to" and lines:
-                break
-            if frame.f_code.co_filename == self.file:
-                lines.append(line)
-        return lines
 
 
 def imported_packages(statement):
