@@ -41,7 +41,7 @@ const STRANGER = FIRST_ID + 4;
 /** The exponents of most cases. They are small, because a solution may test each prime, even by trial division. */
 const SMALL = 3;
 const USUAL = 13;
-const LARGE = 17;
+export const LARGE = 17;
 /** The msg_id of most messages. */
 const USUAL_ID = 7;
 

@@ -54,17 +54,15 @@ export function checkRules(program: Program, source: Code): Verdict {
 
 /** Runs the cases. Those with a large exponent are omitted from the first one on which the code runs out of time. */
 function runAll(cases: readonly Case[], run: Run, program: Program): Trial[] {
-	let isTooSlow = false;
 	return cases.flatMap((testCase) => {
 		const exponent = typeof testCase.input === "string" ? null : testCase.input.data;
 		if (exponent === null || !LARGE_EXPONENTS.has(exponent)) return run(testCase);
 
-		isTooSlow ||= program.timedOut !== null || program.stoppedKinds.includes(String(exponent));
-		if (isTooSlow) return [];
+		if (program.timedOut !== null || program.isTooSlowFor(exponent)) return [];
 
 		const trial = run(testCase);
-		isTooSlow = program.forgiveTimeout();
-		return isTooSlow ? [] : trial;
+		program.forgiveTimeout();
+		return program.isTooSlowFor(exponent) ? [] : trial;
 	});
 }
 

@@ -1,6 +1,7 @@
 // Evaluates one version of a student's `respond` file. For the exercise, it checks the rules (rules.ts) and simulates a
 // network; for the challenge (challenge.ts), it computes the score. This is the only checker for such files: the page's
 // editor calls it, and so does the grading of files (grade-submission.ts). It needs neither a browser nor Node.
+import type { UserRespond } from "../../respond/core/custom-respond.ts";
 import { simulateNetwork } from "./base-network.ts";
 import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
@@ -8,7 +9,7 @@ import type { Score } from "./challenge.ts";
 import { checkRules, type Verdict } from "./check-rules.ts";
 import { commentedLines, type Task } from "./functions.ts";
 import type { Code } from "./languages.ts";
-import { isTimeout, type LoadedFunction } from "./loaded-function.ts";
+import { isTimeout, takePrinted } from "./loaded-function.ts";
 import { type CallInput, type CallObserver, type CallRecord, type CodeError, codeErrorOf, Program } from "./program.ts";
 import { findRepair, type Repair } from "./repair.ts";
 import { type Grade, gradeOf } from "./rules.ts";
@@ -52,7 +53,7 @@ export type Outcome = Result | ChallengeResult | Failure;
 export interface Evaluation extends Code {
 	readonly task: Task;
 	/** Loads source code: the student's file, or an edited copy with which repair.ts tries out a fix. */
-	readonly load: (code: string) => Promise<LoadedFunction>;
+	readonly load: (code: string) => Promise<UserRespond>;
 	readonly observer: CallObserver;
 	/**
 	 * The slow steps to skip: the network simulation, or the search for a fix (repair.ts). Neither affects which rules
@@ -65,7 +66,7 @@ export interface Evaluation extends Code {
 
 export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 	const { task, load, observer, skips = [], stoppedKinds, ...source } = evaluation;
-	let loaded: LoadedFunction;
+	let loaded: UserRespond;
 	try {
 		loaded = await load(source.code);
 		observer.onReturn();
@@ -73,7 +74,7 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 		return loadFailureOf(error);
 	}
 
-	const printedAtLoad = loaded.takePrinted();
+	const printedAtLoad = takePrinted();
 	const program = new Program(loaded, observer, stoppedKinds);
 	let result: Result | ChallengeResult;
 	if (task === "challenge") {
@@ -88,7 +89,8 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 		// Each fix that is tried out loads the file again.
 		const isQuick = program.startUpMs <= START_UP_BUDGET_MS;
 		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
-		const loadCopy = async (code: string): Promise<Program> => new Program(await load(code), observer, stoppedKinds);
+		const loadCopy = async (code: string): Promise<Program> =>
+			new Program(await load(code), observer, program.stoppedKinds);
 		const isWorthRepairing =
 			!skips.includes("repair") && isQuick && program.timedOut === null && isAttempted(source, verdict);
 		result = {

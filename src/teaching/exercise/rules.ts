@@ -2,7 +2,6 @@
 // them. All but one come from the "original exercise", the assignment on which this course is based
 // (docs/course/README.md). The last three belong to its hard mode, in which students also write the ping and eviction
 // routines.
-import type { CheckId } from "../judge/checks.ts";
 
 /** The routines of hard mode, by their names in the original exercise. */
 export type Routine = "send_pings_to_everyone" | "evict_stale_peers";
@@ -10,8 +9,6 @@ export type Routine = "send_pings_to_everyone" | "evict_stale_peers";
 export interface Rule {
 	readonly id: RuleId;
 	readonly text: string;
-	/** The checks by which `gimps-node judge` tests this rule in a whole program. */
-	readonly checks: readonly CheckId[];
 	/** The level of `gimps-node judge` that covers this rule. */
 	readonly level: number;
 	/**
@@ -30,75 +27,32 @@ export type RuleId = OriginalId | "not-back" | "ping" | "evict" | "keep";
 
 /** The rules for `respond`. */
 export const RULES: readonly Rule[] = [
-	{ id: "alive", text: "The sender of any message is marked as alive.", level: 3, checks: ["not-too-soon"] },
-	{ id: "pong", text: "A PING is answered with a PONG.", level: 1, checks: ["pong", "pong-fields", "pong-each"] },
-	{
-		id: "accept",
-		text: "A larger prime is accepted, and its finder is credited.",
-		level: 4,
-		checks: ["hands-over", "credit"],
-	},
-	{ id: "learn", text: "The finder of a prime becomes a peer.", level: 5, checks: ["learns"] },
-	{
-		id: "forward",
-		text: "A PRIME is forwarded to the other peers.",
-		level: 4,
-		checks: ["forwards", "forward-smaller"],
-	},
-	{
-		id: "ttl",
-		text: "The copy has ttl \u2212 1. Nothing is forwarded at ttl 0.",
-		level: 4,
-		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
-		buildsOn: ["forward"],
-	},
-	{
-		id: "copy",
-		text: "Forwarding changes only ttl and msg_forwarder.",
-		level: 4,
-		checks: ["forward-id", "forward-originator", "forward-forwarder"],
-		buildsOn: ["forward"],
-	},
+	{ id: "alive", text: "The sender of any message is marked as alive.", level: 3 },
+	{ id: "pong", text: "A PING is answered with a PONG.", level: 1 },
+	{ id: "accept", text: "A larger prime is accepted, and its finder is credited.", level: 4 },
+	{ id: "learn", text: "The finder of a prime becomes a peer.", level: 5 },
+	{ id: "forward", text: "A PRIME is forwarded to the other peers.", level: 4 },
+	{ id: "ttl", text: "The copy has ttl \u2212 1. Nothing is forwarded at ttl 0.", level: 4, buildsOn: ["forward"] },
+	{ id: "copy", text: "Forwarding changes only ttl and msg_forwarder.", level: 4, buildsOn: ["forward"] },
 	{
 		id: "duplicate",
 		text: "A duplicate only shows that its sender is alive.",
 		level: 4,
-		checks: ["duplicate-counts", "once", "once-from-others", "ping-once", "same-id"],
 		buildsOn: ["alive", "pong", "forward"],
 	},
 	{
 		id: "not-back",
 		text: "No copy goes back to its sender or finder; a finder ignores one that does.",
 		level: 4,
-		checks: ["not-back", "not-to-originator", "own-back"],
 		buildsOn: ["forward"],
 		isOurs: true,
 	},
 ];
 
 export const HARD_RULES: readonly Rule[] = [
-	{
-		id: "ping",
-		text: "Each peer gets a PING.",
-		level: 3,
-		checks: ["pings-in-time"],
-		routine: "send_pings_to_everyone",
-	},
-	{
-		id: "evict",
-		text: "A peer that is silent for over 10 s is evicted.",
-		level: 3,
-		checks: ["evicts"],
-		routine: "evict_stale_peers",
-	},
-	{
-		id: "keep",
-		text: "All other peers are kept.",
-		level: 3,
-		checks: ["not-too-soon"],
-		buildsOn: ["evict"],
-		routine: "evict_stale_peers",
-	},
+	{ id: "ping", text: "Each peer gets a PING.", level: 3, routine: "send_pings_to_everyone" },
+	{ id: "evict", text: "A peer that is silent for over 10 s is evicted.", level: 3, routine: "evict_stale_peers" },
+	{ id: "keep", text: "All other peers are kept.", level: 3, buildsOn: ["evict"], routine: "evict_stale_peers" },
 ];
 
 export const ALL_RULES = [...RULES, ...HARD_RULES];

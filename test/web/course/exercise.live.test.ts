@@ -184,6 +184,23 @@ describe("the exercise", skipFor(noBrowser), () => {
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
 
+	test("a file may take longer to load than a call may take", async () => {
+		// Only the first load in each worker is slow, which keeps the test short.
+		const pause = "for (globalThis.end ??= performance.now() + 3000; performance.now() < end; );\n";
+		expect(await write(pause + SOLUTION)).toBe(9);
+	});
+
+	test("a function that tests each prime by trial division passes, and runs the network", async () => {
+		const isPrime = `function isPrime(n) {
+			for (let d = 3n; d * d <= n; d += 2n) if (n % d === 0n) return false;
+			return true;
+		}`;
+		const condition = "message.data > state.biggest_prime";
+		const code = SOLUTION.replace(condition, `${condition} && isPrime(2n ** BigInt(message.data) - 1n)`);
+		expect(await write(code + isPrime)).toBe(9);
+		expect(await page.getByRole("heading", { name: "network of 12" }).count()).toBe(1);
+	});
+
 	test("a device that is slow to compile the code does not make it endless, but a loop at its top level does", async () => {
 		const slow = await open();
 

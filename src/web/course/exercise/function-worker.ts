@@ -1,6 +1,7 @@
 // The exercise page's handle on the worker that runs the student's function (worker.ts). The page survives an infinite
 // loop in that function: a busy worker sends heartbeats, and if they stop, the function is stuck and the worker is
 // terminated.
+import { LOAD_TIMEOUT_MS } from "../../../respond/python/python-respond.ts";
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
@@ -54,7 +55,8 @@ export class FunctionWorker {
 			// Ignore late reports from a worker that has been terminated.
 			if (worker !== this.#worker) return;
 			const isBusy = report.type === "heartbeat" || report.type === "calling" || report.type === "returned";
-			if (isBusy) this.#watchdog.restart(this.#maxSilenceMs);
+			const isLoading = report.type === "calling" && report.call === null;
+			if (isBusy) this.#watchdog.restart(isLoading ? LOAD_TIMEOUT_MS : this.#maxSilenceMs);
 			else this.#watchdog.stop();
 			this.#callbacks.onReport(report);
 		});

@@ -1,7 +1,8 @@
 // Loads a visitor's code in a worker, and starts Python when it is first needed.
-import { loadCode, type Runtime } from "../../../teaching/exercise/load-code.ts";
-import { createPython } from "../../../teaching/exercise/load-source.ts";
-import type { LoadedFunction } from "../../../teaching/exercise/loaded-function.ts";
+import type { UserRespond } from "../../../respond/core/custom-respond.ts";
+import { loadJavaScript } from "../../../teaching/exercise/load-javascript.ts";
+import { createPython, loadSource } from "../../../teaching/exercise/load-source.ts";
+import { PYTHON_FILE } from "../../../teaching/exercise/loaded-function.ts";
 import type { Python } from "../../../respond/python/python-respond.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";
 import { startPyodide } from "./start-pyodide.ts";
@@ -26,11 +27,13 @@ let sendHeartbeat = (): void => {};
 export async function loadFunction(
 	{ code, python: files }: Source,
 	onHeartbeat = (): void => {},
-): Promise<LoadedFunction> {
-	const interpreter = files && (await usablePython(files));
+): Promise<UserRespond> {
+	if (files === null) return loadSource({ code, language: "js" }, (text) => loadJavaScript(text, {}, onHeartbeat));
+
+	const interpreter = await usablePython(files);
 	sendHeartbeat = onHeartbeat;
-	const runtime: Runtime = interpreter === null ? { language: "js" } : { language: "py", python: interpreter };
-	return loadCode(code, runtime, onHeartbeat);
+	onHeartbeat();
+	return loadSource({ code, language: "py" }, (text) => interpreter.load(text, PYTHON_FILE));
 }
 
 async function usablePython(files: PythonFiles): Promise<Python> {

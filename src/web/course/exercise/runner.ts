@@ -1,7 +1,7 @@
 // Runs the student's code in a Web Worker whenever it changes, one run at a time, and reports the outcome of the latest
 // version. A worker whose heartbeats stop is terminated, but that does not prove a hang: the device may just be busy.
-// So the code is run again, with the worker reporting the start and end of every call after the point of its last
-// heartbeat. A hang is reported only if the worker goes silent again inside a call.
+// So the code is run again, with the worker reporting the start and end of every call and of every load, which has a
+// longer time limit. A hang is reported only if the worker goes silent again inside one of them.
 import { LARGE_EXPONENTS } from "../../../teaching/exercise/program.ts";
 import type { Outcome } from "../../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
@@ -18,21 +18,13 @@ export interface Attempt {
 
 interface Run {
 	readonly attempt: Attempt;
-	/**
-	 * In a rerun that locates a hang, the worker reports every call of the student's code from this call number on. null
-	 * in a normal run.
-	 */
-	readonly traceFrom: number | null;
+	/** Whether this is a rerun that locates a hang, in which the worker reports every call of the student's code. */
+	readonly isTraced: boolean;
 	/** The large primes on which the code has run out of time, which is no mistake (see Program.stoppedKinds). */
 	readonly stoppedKinds: readonly string[];
 	/** When the student's code began to run; null while the worker or Python is starting. */
 	startedAt: number | null;
-	/** How many times the student's code had been called as of the worker's last heartbeat. */
-	calls: number;
-	/**
-	 * The call of the student's code that has started but not returned. It is tracked only in a rerun that locates a
-	 * hang.
-	 */
+	/** In a traced run, the call of the student's code that has started but not returned. */
 	openCall: Extract<Progress, { readonly type: "calling" }> | null;
 }
 
@@ -61,7 +53,7 @@ export class Runner {
 	}
 
 	run(attempt: Attempt): void {
-		if (this.#current === null) void this.#start(attempt, null);
+		if (this.#current === null) void this.#start(attempt);
 		else this.#waiting = attempt;
 	}
 
@@ -70,8 +62,8 @@ export class Runner {
 		this.#worker.terminate();
 	}
 
-	async #start(attempt: Attempt, traceFrom: number | null, stoppedKinds: Run["stoppedKinds"] = []): Promise<void> {
-		const run: Run = { attempt, traceFrom, stoppedKinds, startedAt: null, calls: 0, openCall: null };
+	async #start(attempt: Attempt, isTraced = false, stoppedKinds: Run["stoppedKinds"] = []): Promise<void> {
+		const run: Run = { attempt, isTraced, stoppedKinds, startedAt: null, openCall: null };
 		this.#current = run;
 		this.#waiting = null;
 
@@ -79,7 +71,7 @@ export class Runner {
 			const python = await loadInterpreter(attempt.language);
 			if (this.#current === run) {
 				const source = { code: attempt.code, python };
-				this.#worker.send({ type: "try", task: attempt.task, source, traceFrom, stoppedKinds });
+				this.#worker.send({ type: "try", task: attempt.task, source, isTraced, stoppedKinds });
 			}
 		} catch (error) {
 			this.#finish({ type: "page-error", reason: (error as Error).message });
@@ -91,7 +83,7 @@ export class Runner {
 		if (run === null || report.type === "events") return;
 
 		if (report.type === "heartbeat") {
-			this.#handleHeartbeat(run, report.calls);
+			this.#handleHeartbeat(run);
 		} else if (report.type === "calling") {
 			run.openCall = report;
 		} else if (report.type === "returned") {
@@ -99,8 +91,8 @@ export class Runner {
 		}
 		// Python has timed out a long call. A busy device can cause that too, so run the code again before reporting a
 		// hang.
-		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
-			void this.#start(run.attempt, run.calls, run.stoppedKinds);
+		else if (report.type === "hang" && !run.isTraced && this.#waiting === null) {
+			void this.#start(run.attempt, /* isTraced */ true, run.stoppedKinds);
 		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
 			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
 		} else {
@@ -110,20 +102,19 @@ export class Runner {
 		}
 	}
 
-	#handleHeartbeat(run: Run, calls: number): void {
-		run.calls = calls;
+	#handleHeartbeat(run: Run): void {
 		run.startedAt ??= Date.now();
 		if (this.#waiting === null || Date.now() - run.startedAt < MAX_OUTDATED_RUN_MS[run.attempt.language]) return;
 		this.#worker.terminate();
-		void this.#start(this.#waiting, null);
+		void this.#start(this.#waiting);
 	}
 
 	#handleSilence(): void {
-		const { attempt, traceFrom, stoppedKinds, calls, openCall, startedAt } = this.#current!;
+		const { attempt, isTraced, stoppedKinds, openCall, startedAt } = this.#current!;
 		const kind = openCall?.call?.kind ?? "";
 		const mayRerun = startedAt !== null && this.#waiting === null;
-		if (mayRerun && traceFrom === null) void this.#start(attempt, calls, stoppedKinds);
-		else if (mayRerun && LARGE_EXPONENTS.has(Number(kind))) void this.#start(attempt, null, [...stoppedKinds, kind]);
+		if (mayRerun && !isTraced) void this.#start(attempt, true, stoppedKinds);
+		else if (mayRerun && LARGE_EXPONENTS.has(Number(kind))) void this.#start(attempt, false, [...stoppedKinds, kind]);
 		else if (openCall !== null) this.#finish({ type: "hang", call: openCall.call, line: null, printed: [] });
 		else this.#finish({ type: "page-error", reason: "The simulation timed out" });
 	}
@@ -131,7 +122,7 @@ export class Runner {
 	#finish(outcome: Outcome): void {
 		const run = this.#current;
 		this.#current = null;
-		if (this.#waiting !== null) void this.#start(this.#waiting, null);
+		if (this.#waiting !== null) void this.#start(this.#waiting);
 		else if (run !== null) this.#onOutcome(outcome, run.attempt);
 	}
 }

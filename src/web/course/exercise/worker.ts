@@ -6,21 +6,18 @@ import { evaluate, loadFailureOf, type Outcome } from "../../../teaching/exercis
 import type { Task } from "../../../teaching/exercise/functions.ts";
 import { executeInSandbox, type SandboxCommand } from "../grading/sandbox-worker.ts";
 import { loadFunction, type Source } from "./load-function.ts";
-import type { LoadedFunction } from "../../../teaching/exercise/loaded-function.ts";
+import type { UserRespond } from "../../../respond/core/custom-respond.ts";
 import { type CallInput, type CallObserver, type CallRecord, Program } from "../../../teaching/exercise/program.ts";
 import { type ClusterEvent, RumourNetwork, type Settings } from "./rumour-network.ts";
 
 export type Command =
 	| SandboxCommand
-	/**
-	 * Evaluates the student's code. From call number `traceFrom` on, the worker reports the start and the end of each
-	 * call. For `stoppedKinds`, see Program.
-	 */
+	/** Evaluates the student's code. With `isTraced`, each call's start and end is reported. For `stoppedKinds`, see Program. */
 	| {
 			readonly type: "try";
 			readonly task: Task;
 			readonly source: Source;
-			readonly traceFrom: number | null;
+			readonly isTraced: boolean;
 			readonly stoppedKinds: readonly string[];
 	  }
 	/**
@@ -33,7 +30,7 @@ export type Command =
 
 /** The reports that the worker sends while it is busy. */
 export type Progress =
-	| { readonly type: "heartbeat"; readonly calls: number }
+	| { readonly type: "heartbeat" }
 	/** The student's code is about to run. `call` is null while the file is being loaded. */
 	| { readonly type: "calling"; readonly call: CallInput | null }
 	| { readonly type: "returned" };
@@ -77,7 +74,7 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 
-	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
+	const observer = observeCalls(command.type === "try" && command.isTraced);
 	// Send the first heartbeat only after Python has started or JavaScript is compiled. Either can take seconds, and the
 	// first heartbeat starts the page's short timeout.
 	const load = (source: Source) =>
@@ -96,7 +93,7 @@ async function execute(command: Command): Promise<void> {
 		);
 	}
 
-	let loaded: LoadedFunction | null;
+	let loaded: UserRespond | null;
 	try {
 		loaded = command.source && (await load(command.source));
 	} catch (error) {
@@ -105,16 +102,15 @@ async function execute(command: Command): Promise<void> {
 	startRumourNetwork(loaded, command.settings, observer);
 }
 
-function observeCalls(traceFrom: number | null): CallObserver {
-	const isTraced = (): boolean => traceFrom !== null && calls >= traceFrom;
+function observeCalls(isTraced: boolean): CallObserver {
 	return {
 		onCall: (call) => {
 			calls++;
 			sendHeartbeatIfDue();
-			if (isTraced()) report({ type: "calling", call });
+			if (isTraced) report({ type: "calling", call });
 		},
 		onReturn: () => {
-			if (isTraced()) report({ type: "returned" });
+			if (isTraced) report({ type: "returned" });
 		},
 	};
 }
@@ -122,10 +118,10 @@ function observeCalls(traceFrom: number | null): CallObserver {
 function sendHeartbeatIfDue(): void {
 	if (realTime() - lastHeartbeatAt <= HEARTBEAT_INTERVAL_MS) return;
 	lastHeartbeatAt = realTime();
-	report({ type: "heartbeat", calls });
+	report({ type: "heartbeat" });
 }
 
-function startRumourNetwork(loaded: LoadedFunction | null, settings: Settings, observer: CallObserver): void {
+function startRumourNetwork(loaded: UserRespond | null, settings: Settings, observer: CallObserver): void {
 	const onCall = (call: CallInput | null): void => {
 		observer.onCall(call);
 		if (calls > MAX_CALLS_PER_LINK * settings.nodes * settings.links) {

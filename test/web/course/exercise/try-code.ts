@@ -1,14 +1,14 @@
 // Evaluates a student's code as the page's worker does, without a browser.
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
+import type { UserRespond } from "../../../../src/respond/core/custom-respond.ts";
 import { PYODIDE_OPTIONS, type Python } from "../../../../src/respond/python/python-respond.ts";
 import { evaluate, type Evaluation, type Outcome } from "../../../../src/teaching/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../../src/teaching/exercise/languages.ts";
-import { loadCode } from "../../../../src/teaching/exercise/load-code.ts";
-import { createPython } from "../../../../src/teaching/exercise/load-source.ts";
-import type { LoadedFunction } from "../../../../src/teaching/exercise/loaded-function.ts";
+import { loadJavaScript } from "../../../../src/teaching/exercise/load-javascript.ts";
+import { createPython, loadSource } from "../../../../src/teaching/exercise/load-source.ts";
 import { isFullSweep, isLong } from "../../../helpers/long.ts";
 
 /** Python takes many times as long. */
@@ -18,8 +18,11 @@ export const NO_OBSERVER = { onCall: (): void => {}, onReturn: (): void => {} };
 let pyodide: ReturnType<typeof loadPyodide> | undefined;
 let python: Promise<Python> | undefined;
 
-export async function load(code: string, language: Language): Promise<LoadedFunction> {
-	return loadCode(code, language === "js" ? { language } : { language, python: await (python ??= startPython()) });
+export async function load(code: string, language: Language): Promise<UserRespond> {
+	if (language === "js") return loadSource({ code, language }, loadJavaScript);
+
+	const started = await (python ??= startPython());
+	return loadSource({ code, language }, (text) => started.load(text, "respond.py"));
 }
 
 export function interpreter(): ReturnType<typeof loadPyodide> {
