@@ -184,6 +184,12 @@ describe("the exercise", skipFor(noBrowser), () => {
 		expect(await write(pause + SOLUTION)).toBe(9);
 	});
 
+	test("a routine that evicts every peer is not mistaken for the timeout", async () => {
+		const routine = 'export const evict_stale_peers = ({ peers }) => peers.map((peer) => ({ do: "evict", peer }));';
+		await write(SOLUTION + routine);
+		expect(await page.locator("header .caption").innerText()).toBe("They evict peers that are running.");
+	});
+
 	test("a file may take longer to load than a call may take", async () => {
 		// Only the first load in each worker is slow, which keeps the test short.
 		const pause = "for (globalThis.end ??= performance.now() + 3000; performance.now() < end; );\n";

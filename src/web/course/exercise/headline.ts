@@ -16,7 +16,7 @@ import {
 	SOME_RULES_FAIL,
 	workingTitle,
 } from "../../../teaching/exercise/headlines.ts";
-import { isFinished, runsNetwork } from "../../../teaching/exercise/rules.ts";
+import { HARD_RULES, isFinished, runsNetwork } from "../../../teaching/exercise/rules.ts";
 import {
 	FIRST_ID,
 	isOffline,
@@ -60,7 +60,10 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	}
 
 	const connected = NODES.filter((node) => viewOfNode(trace, node, trace.durationMs).peers.length > 0);
-	if (connected.length < NODE_COUNT / 2) return forgettingHeadline(TIMING.staleAfterMs / 1_000);
+	if (connected.length < NODE_COUNT / 2) {
+		const hasFaultyRoutine = HARD_RULES.some(({ id }) => statuses[id] === "fails");
+		return forgettingHeadline(hasFaultyRoutine ? undefined : TIMING.staleAfterMs / 1_000);
+	}
 
 	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
 	const cost = `A typical prime reaches ${plural(reached, "other node")}, with ${plural(messages, "message")}.`;
