@@ -1,4 +1,4 @@
-// Divides the exponents into blocks, the units in which nodes reserve work. The division is fixed and part of the
+// Divides the exponents into blocks, the units in which nodes lease work. The division is fixed and part of the
 // protocol, so a message can identify a block by its first exponent. This file also has the hash function that tells
 // each node which blocks to prefer.
 
@@ -30,7 +30,7 @@ export function blockOf(exponent: number): Block {
 	return { start, end: start + width };
 }
 
-/** The 32-bit FNV-1a hash of a text. It need not be cryptographic, because reserving a block is only advisory. */
+/** The 32-bit FNV-1a hash of a text. It need not be cryptographic, because a lease is only advisory. */
 export function fnv1a(text: string): number {
 	let hash = 0x811c9dc5;
 	for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
@@ -41,7 +41,7 @@ export function fnv1a(text: string): number {
  * The pseudo-random weight, in [0, 1), of a block (given by its first exponent) for a key (given by its fnv1a() hash),
  * mixed by the MurmurHash3 finalizer. This is rendezvous hashing (highest random weight: D. Thaler and C. V.
  * Ravishankar, 1998): every node computes the same weights and prefers the blocks that weigh most for its own key. If
- * two nodes reserve the same block, the key with the higher weight usually keeps it.
+ * two nodes lease the same block, the key with the higher weight usually keeps it.
  */
 export function weight(keyHash: number, block: number): number {
 	let mixed = keyHash ^ Math.imul(block, 0x9e3779b1);

@@ -266,7 +266,7 @@ const SEARCH_STATE = s.object({
 	/** The data for the dashboard's bar chart of the range; null in mode "alone". */
 	strip: STRIP_STATE,
 	/**
-	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64 leases are listed,
+	 * With a lease a node announces blocks of neighbouring exponents, here called cells. At most 64 leases are listed,
 	 * this node's first. cells: the number of blocks. from: the lowest exponent. until: when the lease expires, unless it
 	 * is renewed.
 	 */

@@ -135,7 +135,7 @@ const MUTATIONS = {
 	/** A key that delivers no results may hold as many blocks as any other. */
 	"leases-without-work": {
 		attack: "a key leases every block without working, with tests of 15 s",
-		install: () => replace(Leases.prototype, "reserves", () => () => true),
+		install: () => replace(Leases.prototype, "isRespected", () => () => true),
 	},
 	/** Leases are ignored when a prime is credited. */
 	"finds-for-the-taking": {

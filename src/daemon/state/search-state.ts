@@ -1,10 +1,6 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who
-// works where, and which keys are trusted. status/node-state.ts defines the fields. Nodes divide the exponents into blocks
-// of consecutive exponents, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a
-// lease.
-//
-// A reservation claims a single exponent for a long test. Each node is identified by the public key that signs its
-// results. The frontier is the lowest unresolved exponent.
+// works where, and which keys are trusted. status/node-state.ts defines the fields, and calls blocks "cells".
+// search/shared/parts.ts defines the terms. The frontier is the lowest unresolved exponent.
 import { sum } from "../../common/sum.ts";
 import { NO_SEARCH, type SearchState, STANDING_OF_TRUST, type StandingState } from "../../status/node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../search/limits.ts";

@@ -2,7 +2,7 @@
 // validates them and passes them on; src/search gives them their meaning. Each node publishes its results in a journal,
 // a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. A journal is identified by its
 // owner's public key, and a "fork" is a pair of different batches that the owner signed with the same number. LEASE
-// reserves blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted JSON, copies the
+// announces blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted JSON, copies the
 // fields that it knows, and returns undefined if it is malformed.
 import { isCount, isHash, isKey, isSignature } from "../../common/json-values.ts";
 import { fieldsOf } from "../../common/loose-json.ts";

@@ -12,7 +12,7 @@ import { FACTOR, LL, PRP } from "../record.ts";
 import { DISPUTED, DOUBLE_CHECKED, FACTORED, OPEN, PRIME, TESTED } from "./exponent-states.ts";
 import { type Entry, isByProof } from "./table.ts";
 
-/** What the evaluation needs to know about this node. Keys are identified by small numbers. */
+/** What the evaluation needs to know about this node. */
 export interface Evaluator {
 	/** Whether the result counts: a residue if its key is trusted, a factor unless its key is rejected. */
 	readonly isTrusted: (entry: Pick<Entry, "key" | "kind">) => boolean;

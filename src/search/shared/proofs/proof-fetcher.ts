@@ -76,11 +76,8 @@ export class ProofFetcher {
 	readonly #bucketEmptyAt = new Map<number, number>();
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
-	/**
-	 * When each running proof check began, by exponent, even if its download was aborted later. The caller removes the
-	 * entry when the verdict arrives.
-	 */
-	readonly awaitingVerdict = new Map<number, number>();
+	/** When each running proof check began, by exponent, even if its download was aborted later. */
+	readonly #awaitingVerdict = new Map<number, number>();
 	/** When the next rate-limited request may be sent; infinity if none is waiting. */
 	timerAt = Number.POSITIVE_INFINITY;
 
@@ -107,7 +104,18 @@ export class ProofFetcher {
 
 	/** Whether a file for the exponent is being downloaded or checked. */
 	has(exponent: number): boolean {
-		return this.#downloads.has(exponent) || this.awaitingVerdict.has(exponent);
+		return this.#downloads.has(exponent) || this.#awaitingVerdict.has(exponent);
+	}
+
+	awaitsVerdict(exponent: number): boolean {
+		return this.#awaitingVerdict.has(exponent);
+	}
+
+	/** Ends the wait for a verdict, and returns how long it took. */
+	onVerdict(now: number, exponent: number): number {
+		const checkMs = now - (this.#awaitingVerdict.get(exponent) ?? now);
+		this.#awaitingVerdict.delete(exponent);
+		return checkMs;
 	}
 
 	/** Whether start() may be called. Verdicts name only the exponent, so its proofs are handled one at a time. */
@@ -283,7 +291,7 @@ export class ProofFetcher {
 		const { emit, options } = this.#dependencies;
 		const { exponent, hash } = proof;
 		const author = isHashOnly && options.workers === 0 ? undefined : this.#authorOf(proof);
-		this.awaitingVerdict.set(exponent, now);
+		this.#awaitingVerdict.set(exponent, now);
 		emit({ type: "check-proof", exponent, hash, author, isHashOnly });
 	}
 

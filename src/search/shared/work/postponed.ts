@@ -1,6 +1,6 @@
-// Tracks the unresolved exponents for which an untrusted node, identified by its key, has published a residue. This
-// node postpones its own tests of them, because the key may become trusted in the meantime, which would make the tests
-// unnecessary. An unresolved exponent is postponed only once, so that new keys cannot delay its test forever.
+// Tracks the unresolved exponents for which an untrusted key has published a residue. This node postpones its own tests
+// of them, because the key may become trusted in the meantime, which would make the tests unnecessary. An unresolved
+// exponent is postponed only once, so that new keys cannot delay its test forever.
 import { isLongTest } from "../../limits.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Postponement, StoredAgenda } from "../stored-agenda.ts";
