@@ -69,6 +69,19 @@ it.for([true, false])("another key's export releases a stored proof only in a cl
 	expect(node.of("proof-exported").map(({ hash }) => hash)).toEqual(isPrivate ? [proofHash(A)] : []);
 });
 
+it.for([true, false])("a node repeats another key's export only if that key is rejected (%s)", (isRejected) => {
+	const node = new Collector({ isPrivate: true });
+	node.author("bob").publish(exportToWire(A, proofHash(A)));
+	node.pass(10 * SECOND);
+	if (isRejected) node.author("bob").publish(LIE);
+	node.pass(10 * SECOND);
+
+	const stored = { hashes: new Set([proofHash(A)]), exported: new Map([[proofHash(A), A]]), room: AMPLE };
+	node.feed({ type: "proofs-stored", stored });
+	node.pass(MINUTE);
+	expect(node.published.filter(([, kind]) => kind === "X")).toEqual(isRejected ? [exportToWire(A, proofHash(A))] : []);
+});
+
 it.for<[string, boolean, (peer: Peer) => unknown]>([
 	["stays", true, () => {}],
 	["disconnects", false, (peer) => peer.close()],
