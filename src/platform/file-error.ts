@@ -51,8 +51,9 @@ export function explainFileError(error: unknown, path: string | undefined = path
 	const { message, syscall } = error as NodeJS.ErrnoException;
 	if (path === undefined || error instanceof FenceError) return message;
 	const code = codeOf(error as Error);
+	const needsFolder = isFolder || syscall === "scandir" || (code === "EACCES" && isDirectory(path));
 	return (
-		obstacleAt(path, isFolder || syscall === "scandir") ??
+		obstacleAt(path, needsFolder) ??
 		explainCode(code, path, isFolder) ??
 		(message.includes(path) ? message : `${path}: ${message}`)
 	);
@@ -60,8 +61,12 @@ export function explainFileError(error: unknown, path: string | undefined = path
 
 /** Like explainFileError(), for a file that the user has named. If it is a folder, the name is at fault. */
 export function explainArgumentError(error: unknown, path: string): string {
-	const isFolder = attempt(() => statSync(path).isDirectory(), false);
-	return isFolder ? `${path} is a folder where a file is needed: name a file in it` : explainFileError(error, path);
+	if (isDirectory(path)) return `${path} is a folder where a file is needed: name a file in it`;
+	return explainFileError(error, path);
+}
+
+function isDirectory(path: string): boolean {
+	return attempt(() => statSync(path).isDirectory(), false);
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 	utimesSync,
 	writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -138,15 +138,16 @@ describe("a node", skipFor(skipReason), () => {
 test.each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
 	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*; use another .*sudo chown -R \d+ /],
+	["tests", "gimps-data/tests", /permission denied.*tests belongs to user 0.*sudo chown -R \d+ /],
 ])(
 	"work reports before its first test that its %s belong to root, for example after a run with sudo",
 	skipFor(skipReason),
 	async (_, owned, message) => {
 		const folder = bed.folder();
 		writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
-		if (owned === "gimps-data") mkdirSync(join(folder, owned));
+		if (owned.startsWith("gimps-data")) mkdirSync(join(folder, owned), { recursive: true });
 		else writeFileSync(join(folder, owned), "{}\n");
-		for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
+		for (const name of ["", "worktodo.txt", dirname(owned)]) chownSync(join(folder, name), USER, USER);
 
 		const work = bed.run(["work", "--exit-when-done", "--dir", folder], {
 			tied: false,
