@@ -135,19 +135,24 @@ export function textOfAnswers(selection: Selection, answers: readonly Answer[]):
 	throw new CommandError(cluster === undefined ? lines.join("; ") : describeCluster(cluster));
 }
 
+/** Says how to resume the process that has locked the folder; undefined unless it is suspended on this machine. */
+export function describeSuspension(folder: string): string | undefined {
+	const pid = lockHolder(folder);
+	const isSuspended = remoteHolder(folder) === undefined && processStat(pid)?.isStopped === true;
+	return isSuspended ? `suspended: resume it with fg, or with kill -CONT ${pid}` : undefined;
+}
+
 /** Sends a request to the process that has locked the folder. `subject` names that process in error messages. */
 export async function ask(folder: string, request: Request, subject = `the node in ${folder}`): Promise<Answer> {
 	const fail = (problem: string): Answer => ({ ...refuse(`${subject} ${problem}`), isUnreached: true });
-	const host = remoteHolder(folder)?.host;
-	const pid = lockHolder(folder);
-	if (host === undefined && processStat(pid)?.isStopped === true) {
-		return fail(`is suspended: resume it with fg, or with kill -CONT ${pid}`);
-	}
+	const suspension = describeSuspension(folder);
+	if (suspension !== undefined) return fail(`is ${suspension}`);
 
 	if (!hasChannel(folder)) {
 		return fail("is not accepting commands: it is starting or stopping, part of a cluster, or an older release");
 	}
 
+	const host = remoteHolder(folder)?.host;
 	const [silence, answered] = [new AbortController(), new AbortController()];
 	const { signal } = answered;
 	if (host !== undefined) void isSilent(folder, { signal }).then((isGone) => isGone && silence.abort());

@@ -23,7 +23,7 @@ import { obstacleAt } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
-import { ask } from "../local-nodes.ts";
+import { ask, describeSuspension } from "../local-nodes.ts";
 import { duration } from "../terminal/format.ts";
 import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
 import { formatBytes } from "../computing/proof-choice.ts";
@@ -153,8 +153,9 @@ export async function workReport(
 	const advancing = new Set(paused === null ? workers.map(({ exponent }) => exponent) : []);
 	const unsendable = upload.unsent.filter((line) => !isSendable(line)).length;
 	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
+	const suspension = occupant?.state === "here" ? describeSuspension(occupant.folder) : undefined;
 	return [
-		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
+		`folder   ${folder}: ${suspension ?? (running ? describeActivity(report) : describeIdle(occupant))}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report, showsTimes)}`),
 		...report.waitingForDisk.map((exponent) => `waiting  M${exponent} needs more disk space to continue`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),

@@ -225,6 +225,21 @@ it.concurrent(
 	},
 );
 
+it.concurrent("tells a suspended work from a killed one", LIMIT, async ({ bed, expect }) => {
+	const dir = bed.folder();
+	const status = async (): Promise<string> => (await runGimpsNode(["status", "--dir", dir], { dataDir: dir })).out;
+	writeFileSync(join(dir, "worktodo.txt"), "");
+	const work = bed.run(["work", "--dir", dir]);
+	await expect.poll(status, LIMIT).toContain(": running, but idle");
+
+	work.child.kill("SIGSTOP");
+	await expect.poll(() => processStat(work.pid)?.isStopped, LIMIT).toBe(true);
+	expect(await status()).toContain(`: suspended: resume it with fg, or with kill -CONT ${work.pid}\n`);
+
+	await work.end("SIGKILL");
+	expect(await status()).toContain(": not running; start it again");
+});
+
 it.concurrent("tells a suspended node from a killed one", LIMIT, async ({ bed, expect }) => {
 	const dir = bed.folder();
 	const data = join(dir, "gimps-data");
