@@ -33,7 +33,7 @@ it("the reference has every metric", async () => {
 		"`gimps_node_warnings` always has a series for each of these kinds.",
 		kindsTable(NODE_WARNING_KINDS),
 		"## Metrics of work",
-		"`gimps-node work --metrics FILE` writes these [for node_exporter](../running/monitoring.md#monitor-work). Every metric also has the label `folder`, with the absolute path of the work folder.",
+		"`gimps-node work --metrics FILE` writes these [for node_exporter](../running/monitoring.md#monitor-work). Every metric also has the label `folder`, with the absolute path of the work folder. `gimps_work_set_aside` counts all [lines that are set aside](worktodo.md#work-that-is-set-aside).",
 		table(
 			HEADER,
 			WORK_METRICS.map(([name, help, , label]) => [code(`gimps_work_${name}`), code(label), help]),
