@@ -4,6 +4,7 @@
 // returned again soon, since it may not be in use yet.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
+import { until } from "./until.ts";
 
 /** Above the default ports of nodes (5001 and up) and of a class (7200). */
 const LOWEST = 7_220;
@@ -15,17 +16,19 @@ const DEFAULT_PORTS = { lowest: 8_080, highest: 8_099 };
 /** Vitest may evaluate this module again for each file of a worker. */
 const worker = globalThis as { portRange?: Promise<number> };
 let offset = Math.floor(Math.random() * PORTS_PER_RANGE);
+let passes = 0;
 
 /** Returns the first of `count` consecutive free ports. */
 export async function freePorts(count = 1): Promise<number> {
 	const lowest = await (worker.portRange ??= claimRange());
-	for (;;) {
-		if (offset + count > PORTS_PER_RANGE) offset = 0;
+	return until(`${count} consecutive ports are free`, async () => {
+		// Each pass starts one port later. Otherwise a few ports in use could block the same long runs in every pass.
+		if (offset + count > PORTS_PER_RANGE) offset = passes++ % count;
 		const first = lowest + offset;
 		offset += count;
 		const checks = Array.from({ length: count }, (_, index) => isFree(first + index));
-		if ((await Promise.all(checks)).every(Boolean)) return first;
-	}
+		return (await Promise.all(checks)).every(Boolean) && first;
+	});
 }
 
 /**
