@@ -96,7 +96,10 @@ async function expectCalmDashboard(page: Page, nodes: number): Promise<void> {
 	await expect
 		.poll(() => page.innerText(".health"))
 		.toMatch(new RegExp(`^${nodes} nodes, (fully|all) connected.*All credit`));
-	await expect.poll(() => page.innerText(".gossip .caption")).toMatch(/All \d+ agree|separately|already knew/);
+	// An earlier step may have ended with a smaller prime that one node found alone, and that the others don't know.
+	await expect
+		.poll(() => page.innerText(".gossip .summary-bar"))
+		.toMatch(/All \d+ agree|separately|already knew|filled a gap[^]*That was in an earlier run/);
 	for (const view of ["Gossip", "Search", "Nodes and logs"]) {
 		await showView(page, view);
 		await expect.poll(() => page.evaluate(RED_TEXTS), SLOWLY).toEqual([]);
