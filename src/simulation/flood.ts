@@ -1,4 +1,4 @@
-// Measures how a test broadcast (a "flood": one PRIME message that nodes forward until its ttl runs out) spreads
+// Measures how a rumour (a "flood": one PRIME message that nodes forward until its ttl runs out) spreads
 // through a simulated network (network.ts). It counts the nodes reached, the copies sent and the duplicates.
 import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";

@@ -1,20 +1,20 @@
 // Collects reports of how each prime spread through the network, so that the dashboard can replay it. Has no I/O. A
 // node's report (SeenFind) lists the PRIME messages that it sent and received, and when it accepted the prime. A daemon
 // collects only its own reports, for GET /finds. A dashboard collects those of all its nodes, and merges the reports
-// about one prime into a Find (merge-finds.ts). Test broadcasts ("rumours"), which users start to watch a message
+// about one prime into a Find (merge-finds.ts). Rumours, which users start to watch a message
 // spread, are recorded in the same way.
 import type { MessageEntry, SeenFind } from "./observations.ts";
 import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour, UNKNOWN_TIME } from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../common/loose-json.ts";
 
 /**
- * A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since every node knows
+ * A rumour is a PRIME message with this exponent. It changes no node's largest prime, since every node knows
  * 2^2 - 1 from the start.
  */
-export const TEST_BROADCAST_EXPONENT = 2;
+export const RUMOUR_EXPONENT = 2;
 
 /**
- * How many records to keep of each kind (accepted primes, unconfirmed claims, test broadcasts). Separate limits keep a
+ * How many records to keep of each kind (accepted primes, unconfirmed claims, rumours). Separate limits keep a
  * flood of one kind from displacing another.
  */
 const MAX_RECORDS_PER_KIND = 50;
@@ -24,9 +24,9 @@ const MAX_RECORDS_PER_KIND = 50;
  */
 const MAX_MESSAGES = 256;
 
-/** Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID. */
+/** Identifies a find on all nodes: a prime by its exponent, a rumour by ORIGINATOR:MSG_ID. */
 export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "finder" | "msg_id">): string {
-	return exponent === TEST_BROADCAST_EXPONENT ? `${finder}:${msg_id}` : String(exponent);
+	return exponent === RUMOUR_EXPONENT ? `${finder}:${msg_id}` : String(exponent);
 }
 
 export function byTimeFound(a: Find, b: Find): number {
@@ -49,7 +49,7 @@ export class Finds {
 	 */
 	add(node: number, report: Partial<SeenFind> & { readonly exponent: number }): string | null {
 		const { exponent, finder = null, agreed = null, tested = false, messages = [] } = report;
-		const key = exponent === TEST_BROADCAST_EXPONENT ? messages.map(announcementKey)[0] : String(exponent);
+		const key = exponent === RUMOUR_EXPONENT ? messages.map(announcementKey)[0] : String(exponent);
 		if (key === undefined) return null;
 
 		const record: FindRecord = this.#records.get(key) ?? { exponent, reports: new Map(), revision: 0 };
@@ -106,7 +106,7 @@ export class Finds {
 		return [...this.#records].flatMap(([key, record]) => {
 			const report = record.reports.get(node);
 			if (report === undefined || record.revision <= revision) return [];
-			return record.exponent === TEST_BROADCAST_EXPONENT ? { ...report, rumour: key } : report;
+			return record.exponent === RUMOUR_EXPONENT ? { ...report, rumour: key } : report;
 		});
 	}
 
@@ -135,10 +135,10 @@ export class Finds {
 	get(key: string | number): Find | null {
 		const record = this.#records.get(String(key));
 		if (record === undefined) return null;
-		return record.exponent === TEST_BROADCAST_EXPONENT ? mergeRumour(record, String(key)) : mergePrime(record);
+		return record.exponent === RUMOUR_EXPONENT ? mergeRumour(record, String(key)) : mergePrime(record);
 	}
 
-	/** Returns all accepted primes and test broadcasts, oldest first. */
+	/** Returns all accepted primes and rumours, oldest first. */
 	list(): Find[] {
 		return [...this.#records.keys()].flatMap((key) => this.get(key) ?? []).toSorted(byTimeFound);
 	}
@@ -155,7 +155,7 @@ export class Finds {
  * broadcast.
  */
 function kindOf({ exponent, reports }: FindRecord): "rumour" | "prime" | "claim" {
-	if (exponent === TEST_BROADCAST_EXPONENT) return "rumour";
+	if (exponent === RUMOUR_EXPONENT) return "rumour";
 	return [...reports.values()].some(({ agreed }) => agreed !== null) ? "prime" : "claim";
 }
 

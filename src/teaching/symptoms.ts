@@ -8,7 +8,7 @@ import type { MergedEvent } from "../http/nodes.ts";
 import type { ClusterConfig } from "../options/options.ts";
 import { GENERATE_INTERVAL_MS } from "../protocol/base/limits.ts";
 import type { RespondCall } from "../respond/core/custom-respond.ts";
-import { TEST_BROADCAST_EXPONENT } from "../status/finds.ts";
+import { RUMOUR_EXPONENT } from "../status/finds.ts";
 import { describeMessageCount, type Find, messageCountOf } from "../status/merge-finds.ts";
 import type { NodeState } from "../status/node-state.ts";
 import type { MessageEntry } from "../status/observations.ts";
@@ -122,7 +122,7 @@ export class Symptoms {
 		const costly = finds.find((find) => messageCountOf(find) > FLOOD_FACTOR * size * Math.max(size - 1, 2));
 		if (costly !== undefined) return [FLOOD, `${describeFind(costly, nodes)} took ${describeMessageCount(costly)}.`];
 
-		const rumours = finds.filter(({ exponent }) => exponent === TEST_BROADCAST_EXPONENT).length;
+		const rumours = finds.filter(({ exponent }) => exponent === RUMOUR_EXPONENT).length;
 		const searchMs = Math.max(1_000, this.#intervals["generate-every"] ?? GENERATE_INTERVAL_MS);
 		const flooded = nodes.filter((node) => {
 			const ms = 1_000 * (now - startOf(node));
@@ -140,7 +140,7 @@ function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observatio
 	if (breaks("alive") && nodes.some(({ stale_after }) => now - since < stale_after + SPREAD_SECONDS)) return null;
 
 	for (const find of finds.toReversed()) {
-		if (find.exponent === TEST_BROADCAST_EXPONENT || now - find.found < SPREAD_SECONDS) continue;
+		if (find.exponent === RUMOUR_EXPONENT || now - find.found < SPREAD_SECONDS) continue;
 
 		// A node may have the prime from a copy with another identity, or from an earlier one than it has refused.
 		const lacking = nodes.flatMap((node) => (hasAccepted(node, find) ? [] : node.id));
@@ -205,5 +205,5 @@ function namesOf(ids: readonly number[], nodes: readonly NodeState[]): string {
 }
 
 function describeFind({ exponent, finder }: Find, nodes: readonly NodeState[]): string {
-	return `${exponent === TEST_BROADCAST_EXPONENT ? "A rumour" : `2^${exponent} - 1`} from ${namesOf([finder], nodes)}`;
+	return `${exponent === RUMOUR_EXPONENT ? "A rumour" : `2^${exponent} - 1`} from ${namesOf([finder], nodes)}`;
 }

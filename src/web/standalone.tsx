@@ -1,6 +1,6 @@
 // The entry point of gossip.html, which works without a server. It shows either the gossip view, for a network that is
 // simulated in this browser, or the exercise and its grading. The URL's fragment holds the settings of the network, its
-// cut links and the node that starts the rumour (a test broadcast), so everybody who opens the same URL starts with the
+// cut links and the node that starts the rumour, so everybody who opens the same URL starts with the
 // same network. A function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";

@@ -29,7 +29,7 @@ const TICK_SECONDS = 1 / Number(execFileSync("getconf", ["CLK_TCK"], { encoding:
 interface Outcome {
 	readonly seconds: number;
 	/** The time from the first log line to "range settled", for all nodes together. */
-	readonly resolvedSeconds: number;
+	readonly settledSeconds: number;
 	readonly records: number;
 	readonly exponents: number;
 	readonly tests: number;
@@ -88,7 +88,7 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 		);
 		const begun = Math.min(...nodes.map(({ log }) => Date.parse(log[0]?.time ?? "")));
 		const folders = nodes.map((_, index) => join(folder, `node-${first + index}`));
-		return { seconds, resolvedSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
+		return { seconds, settledSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
 	} finally {
 		for (const node of nodes) {
 			if (!node.hasEnded) await node.end("SIGKILL");
@@ -111,13 +111,13 @@ let base: number | undefined;
 for (let round = 1; round <= Number(values.rounds); round++) {
 	for (const count of counts) {
 		const before = childSeconds();
-		const { seconds, resolvedSeconds, records, exponents, tests } = await runNodes(count);
+		const { seconds, settledSeconds, records, exponents, tests } = await runNodes(count);
 		if (count === counts[0]) base = seconds;
 
 		const ratio = (seconds / (base ?? seconds)).toFixed(3);
 		const busy = (childSeconds() - before).toFixed(1);
 		console.log(
-			`${count} node${count === 1 ? "" : "s"}: ${seconds.toFixed(1)} s (${ratio}), resolved after ${resolvedSeconds.toFixed(1)} s; ` +
+			`${count} node${count === 1 ? "" : "s"}: ${seconds.toFixed(1)} s (${ratio}), settled after ${settledSeconds.toFixed(1)} s; ` +
 				`processor ${busy} s; ${records} records, ${tests} tests of ${exponents} exponents`,
 		);
 

@@ -25,7 +25,7 @@ export async function checkTieOfNodes(site: Site): Promise<void> {
 	Object.assign(site, { from, to });
 }
 
-/** A test broadcast is never repeated, so only forwarding spreads it. */
+/** A rumour is never repeated, so only forwarding spreads it. */
 export async function checkForwarding(site: Site): Promise<void> {
 	// The centre of a star would reach all nodes directly.
 	const origin = site.nodes[site.mode === "star" ? 1 : 0]!;
@@ -41,8 +41,8 @@ export async function checkForwarding(site: Site): Promise<void> {
 						msg === "gossip" && originator === started.node && msg_id === started["msg_id"],
 				),
 			);
-		if (copies.includes(undefined)) return ["a test broadcast does not reach all nodes"];
-		return copies.some((copy) => String(copy!["sent_to"]) !== "") ? [] : ["no node forwards a test broadcast"];
+		if (copies.includes(undefined)) return ["a rumour does not reach all nodes"];
+		return copies.some((copy) => String(copy!["sent_to"]) !== "") ? [] : ["no node forwards a rumour"];
 	});
 }
 

@@ -64,7 +64,7 @@ it("queues at most 256 signature checks", () => {
 	expect(node.of("verify")).toHaveLength(257);
 });
 
-it("rate-limits test broadcasts", () => {
+it("rate-limits rumours", () => {
 	const node = new ScriptedNode({ search: "alone", searches: false });
 	times(5, () => node.feed({ type: "rumour" }));
 	node.now += SECOND;

@@ -55,7 +55,7 @@ function afterRestore() {
 	const expectNothingLost = (): void => {
 		network.run(90_000);
 		expect(published(hub, member)).toEqual(tested.toSorted((a, b) => a - b));
-		expect(tested.filter((exponent) => !hub.core.isResolved(exponent))).toEqual([]);
+		expect(tested.filter((exponent) => !hub.core.isSettled(exponent))).toEqual([]);
 		expect(datedResults()).toEqual(expect.arrayContaining(shown));
 
 		const batches = hub.database.batchesOf(member.key);
@@ -132,5 +132,5 @@ it("a node that has left its key to a clone still counts the results of that key
 	const exponents = published(member, member);
 	Object.assign(member, { key: keyOf("next"), formerKeys: [firstKey] });
 	member.up();
-	expect(new Set(exponents.map((exponent) => member.core.isResolved(exponent)))).toEqual(new Set([true]));
+	expect(new Set(exponents.map((exponent) => member.core.isSettled(exponent)))).toEqual(new Set([true]));
 });

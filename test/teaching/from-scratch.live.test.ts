@@ -25,7 +25,7 @@ const [ID, ANN, BOB, FIRST_ID] = [6_005, 6_002, 6_008, 1_800_000_000_000];
 const message = (msg_type: string, originator: number, number: number, data: number | null, ttl = 0) =>
 	({ msg_type, msg_id: FIRST_ID + number, msg_forwarder: ANN, msg_originator: originator, ttl, data }) as Message;
 
-/** What a real node meets, and the checker's cases do not: large ids, a test broadcast, and ties in both orders. */
+/** What a real node meets, and the checker's cases do not: large ids, a rumour, and ties in both orders. */
 const TRAFFIC = [
 	message("PING", ANN, 0, null),
 	message("PONG", ANN, 1, null),

@@ -3,7 +3,7 @@
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../http/contract.ts";
 import type { NodeState } from "../../status/node-state.ts";
-import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import { RUMOUR_EXPONENT } from "../../status/finds.ts";
 import type { Find } from "../../status/merge-finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
@@ -71,8 +71,8 @@ export function openLiveView({
 		return { ...node, name: name ?? defaultName(node.id), state, isReachable };
 	};
 	const view = (): ClusterView => {
-		// Exclude test broadcasts, which are recorded like primes with the exponent TEST_BROADCAST_EXPONENT.
-		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
+		// Exclude rumours, which are recorded like primes with the exponent RUMOUR_EXPONENT.
+		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== RUMOUR_EXPONENT);
 		for (const find of finds) allFinds.set(find.exponent, find);
 		return { dashboardUrl, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};

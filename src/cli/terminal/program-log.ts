@@ -9,7 +9,7 @@ const NAME_FIELD = /^name$|_labels?$|_name$/;
 export interface ProgramIds {
 	/** Returns the id of the node whose program listens on this port; undefined if there is none. */
 	readonly idOfPort: (port: number) => number | undefined;
-	/** The id from which the relay sends test broadcasts. It is not a node. */
+	/** The id from which the relay sends rumours. It is not a node. */
 	readonly injectorId: number;
 }
 

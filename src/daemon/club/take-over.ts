@@ -85,7 +85,7 @@ export class TakeOver {
 			.flatMap(({ name, key = "", saves }) =>
 				[...saves].filter(([exponent]) => exponent === target || name === target || keys.has(key)),
 			)
-			.filter(([exponent]) => !this.#node.core.isResolved(exponent));
+			.filter(([exponent]) => !this.#node.core.isSettled(exponent));
 		const wanted = new Set([...reserved.map(({ exponent }) => exponent), ...saved.map(([exponent]) => exponent)]);
 		if (wanted.size === 0) {
 			const what =

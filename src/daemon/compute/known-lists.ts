@@ -39,7 +39,7 @@ interface KnownListsOptions {
 	readonly checkpoint: CoreDriver["checkpoint"];
 	/** Whether the journal can accept more factors now. */
 	readonly hasRoom: () => boolean;
-	readonly isResolved: (exponent: number) => boolean;
+	readonly isSettled: (exponent: number) => boolean;
 	readonly feed: (input: Input) => void;
 	readonly onFailure: (error: Error) => void;
 }
@@ -194,7 +194,7 @@ export class KnownLists {
 
 	/** Publishes the listed factors for a range of exponents. Returns false if it had to stop early. */
 	async #publishBetween(start: number, end: number): Promise<boolean> {
-		const { checkpoint, key, hasRoom, isResolved, feed, unpublishedRecords } = this.#options;
+		const { checkpoint, key, hasRoom, isSettled, feed, unpublishedRecords } = this.#options;
 		for (let above = start; !this.#isStopped && hasRoom();) {
 			const step = this.#store!.factors(this.#store!.lastImportPublishedBy(key), above, FACTORS_PER_STEP);
 			const factors = step.filter(({ exponent }) => exponent <= end);
@@ -204,7 +204,7 @@ export class KnownLists {
 
 			// Verify each imported factor by division, because this node will publish it under its own signature.
 			const newFactors = factors.filter(
-				({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor),
+				({ exponent, factor }) => !isSettled(exponent) && dividesMersenne(exponent, factor),
 			);
 			if (newFactors.length > 0) feed({ type: "factors-listed", factors: newFactors });
 			do await sleep(JOURNAL_POLL_INTERVAL_MS);

@@ -11,7 +11,7 @@ const COLUMNS = 120;
  */
 const HEADROOM = 1.05;
 /**
- * The bar chart switches to a logarithmic scale when its upper end is more than this many times the lowest unresolved
+ * The bar chart switches to a logarithmic scale when its upper end is more than this many times the lowest unsettled
  * exponent (or LOG_SCALE_START, if higher). On a linear scale, the finished part would be tiny.
  */
 const MAX_LINEAR_RATIO = 10;

@@ -101,7 +101,7 @@ export class Chunk {
 		return this.counts[UNCHECKED]! + this.counts[OPEN]! + this.counts[DISPUTED]!;
 	}
 
-	get resolvedCount(): number {
+	get settledCount(): number {
 		return this.counts[FACTORED]! + this.counts[TESTED]! + this.counts[DOUBLE_CHECKED]! + this.counts[PRIME]!;
 	}
 }
@@ -143,7 +143,7 @@ export class ExponentStates {
 
 	/** Whether a published factor or a trusted residue has made further tests of the exponent unnecessary. */
 	hasResult(exponent: number): boolean {
-		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
+		return isSettledByResult(this.state(exponent) ?? NOT_PRIME);
 	}
 
 	/**
@@ -219,7 +219,7 @@ export class ExponentStates {
 	 * run of consecutive blocks (blocks.ts) that may need tests.
 	 */
 	gaps(frontier: number, to: number, limit: number): Block[] {
-		const highest = this.highestResolved(to);
+		const highest = this.highestSettled(to);
 		if (highest === null || highest < blockOf(frontier).end) return [];
 
 		const low = blockOf(frontier).start;
@@ -237,22 +237,22 @@ export class ExponentStates {
 		return gaps.slice(0, limit);
 	}
 
-	/** The highest exponent up to `to` that is resolved by a result. */
-	highestResolved(to: number): number | null {
-		const chunks = [...this.#chunks.values()].filter(({ start, resolvedCount }) => resolvedCount > 0 && start <= to);
+	/** The highest exponent up to `to` that is settled by a result. */
+	highestSettled(to: number): number | null {
+		const chunks = [...this.#chunks.values()].filter(({ start, settledCount }) => settledCount > 0 && start <= to);
 		for (const chunk of chunks.sort((a, b) => b.start - a.start)) {
-			const index = chunk.states.subarray(0, chunk.index(to + 1)).findLastIndex(isResolvedByResult);
+			const index = chunk.states.subarray(0, chunk.index(to + 1)).findLastIndex(isSettledByResult);
 			if (index >= 0) return chunk.exponent(index);
 		}
 		return null;
 	}
 }
 
-export function isResolvedByResidue(state: number): boolean {
+export function isSettledByResidue(state: number): boolean {
 	return state >= TESTED && state <= PRIME;
 }
 
-function isResolvedByResult(state: number): boolean {
+function isSettledByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }
 
@@ -289,8 +289,8 @@ function blocksOf(chunk: Chunk | undefined, start: number, end: number): (Block 
 	if (chunk === undefined) return [{ start, end, isOpen: true }];
 
 	// An exponent with a small factor never gets a result, so until it is checked it would make a finished block a gap.
-	if (chunk.resolvedCount > 0) chunk.trySmallFactors({ start, end });
-	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
+	if (chunk.settledCount > 0) chunk.trySmallFactors({ start, end });
+	if (chunk.openCount === 0) return chunk.settledCount === 0 ? [] : [{ start, end, isOpen: false }];
 
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {

@@ -29,7 +29,7 @@ const PROGRAM_RATE: Rate = { burst: 1_000, perSecond: 100 };
 
 interface TranslatorOptions {
 	/**
-	 * The node id under which the relay injects test broadcasts. When a program forwards such a broadcast, this id is
+	 * The node id under which the relay injects rumours. When a program forwards such a broadcast, this id is
 	 * replaced by the program's own.
 	 */
 	readonly injectorId: number;
@@ -128,7 +128,7 @@ export class AddressTranslator {
 
 	#onProxyConnection(peer: number, socket: Socket): void {
 		socket.on("error", () => {});
-		// The injector, which sends test broadcasts, is not a real node. Its proxy accepts connections and closes them,
+		// The injector, which sends rumours, is not a real node. Its proxy accepts connections and closes them,
 		// since many programs crash if a connection is refused.
 		if (peer === this.#options.injectorId) socket.resume().end();
 		else this.#forwardLines({ socket, ends: null, freeReplies: 0 }, peer);

@@ -1,6 +1,6 @@
 // Formats results.csv, the teacher's spreadsheet of a class: one row per student, with the levels and rules passed and
 // the primes found. class-files.ts saves it.
-import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import { RUMOUR_EXPONENT } from "../../status/finds.ts";
 import { countRequired, isFinishedList, REQUIRED_RULES } from "../exercise/rules.ts";
 import { formatCsv } from "./csv.ts";
 import type { ClassData } from "./student-record.ts";
@@ -12,7 +12,7 @@ export function formatResults({ records, finds }: ClassData, separator: string):
 	const hasRules = records.some(({ rules }) => rules.length > 0);
 	const rows = records.map(({ id, name, level, next, passed, rules, best, furthest, score }) => {
 		const times = passed.map((at) => new Date(at * 1_000).toISOString());
-		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== TEST_BROADCAST_EXPONENT);
+		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== RUMOUR_EXPONENT);
 		const row = [name, id, level, times.join(" "), next, found.map(({ exponent }) => `2^${exponent} - 1`).join(", ")];
 		const bestResult = formatRules(best) || `level ${passed.length}`;
 		return [

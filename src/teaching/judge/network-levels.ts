@@ -9,7 +9,7 @@ const MAX_NAMED_NODES = 5;
 /** A measurement is disturbed if the judge had to wait for a processor for longer than this in all. */
 const MAX_STALLED_MS = 50;
 
-/** How one test broadcast spread. */
+/** How one rumour spread. */
 export interface Measurement {
 	readonly origin: number;
 	/** The running nodes that did not receive the broadcast. */

@@ -1,5 +1,5 @@
 // `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node as a network, and
-// measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see ../classroom/relay.ts), and records
+// measures how well they gossip. It injects rumours (harmless PRIMEs, see ../classroom/relay.ts), and records
 // for each which nodes receive it, how soon, and how many messages that takes. The first phase is undisturbed. In the
 // second, links are cut and nodes are killed and restarted (churn). network-levels.ts grades the measurements.
 import { mkdtempSync, rmSync } from "node:fs";
@@ -24,8 +24,8 @@ import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
 
 const INITIAL_LINKS = 3;
 const LINK_DELAY_MS = 100;
-/** The ttl of test broadcasts: high enough to reach every node. */
-const BROADCAST_HOPS = 12;
+/** The ttl of rumours: high enough to reach every node. */
+const RUMOUR_HOPS = 12;
 /**
  * Each phase sends one broadcast from each of these nodes, which are spread around the network. The numbers are
  * indices, from 0.
@@ -143,7 +143,7 @@ class TestNetwork {
 		// The command may build the program first, and concurrent builds would overwrite each other's files.
 		for (const id of this.#ids) await this.#startNode(id);
 		for (const id of this.#ids) {
-			this.#programs.relay.startBroadcast(id, BROADCAST_HOPS);
+			this.#programs.relay.startRumour(id, RUMOUR_HOPS);
 			await this.#wait(WARM_UP_INTERVAL_MS);
 		}
 		await this.#wait(CONNECT_MS);
@@ -189,7 +189,7 @@ class TestNetwork {
 		this.#findTimes.set(entry.data, times);
 	}
 
-	/** Measures a test broadcast, and repeats it while a busy machine spoils the result and the patience lasts. */
+	/** Measures a rumour, and repeats it while a busy machine spoils the result and the patience lasts. */
 	async measure(originIndex: number, timeoutMs: number): Promise<Measurement> {
 		let result = await this.#broadcast(originIndex, timeoutMs);
 		while (isWorthRepeating(result) && this.patienceMs > 0) {
@@ -200,7 +200,7 @@ class TestNetwork {
 		return result;
 	}
 
-	/** Starts a test broadcast, and observes the network until the broadcast is over. */
+	/** Starts a rumour, and observes the network until the broadcast is over. */
 	async #broadcast(originIndex: number, timeoutMs: number): Promise<Measurement> {
 		const origin = this.#firstId + originIndex;
 		const missing = new Set([...this.#running.keys()].filter((id) => id !== origin));
@@ -215,7 +215,7 @@ class TestNetwork {
 		};
 		const startedAt = performance.now();
 		let lastActivityAt = startedAt;
-		const messageId = this.#programs.relay.startBroadcast(origin, BROADCAST_HOPS);
+		const messageId = this.#programs.relay.startRumour(origin, RUMOUR_HOPS);
 		this.#onMessage = (id, { msg_type, msg_originator, msg_id, received = false }) => {
 			if (msg_type === "PING" || msg_type === "PONG") return;
 			const isBroadcast = msg_type === "PRIME" && msg_originator === origin && msg_id === messageId;

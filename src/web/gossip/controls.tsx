@@ -1,5 +1,5 @@
 // The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast spread: a prime, or a
-// test broadcast (a "rumour"). They move within the replay, choose the broadcast, and control the cluster of nodes.
+// rumour. They move within the replay, choose the broadcast, and control the cluster of nodes.
 import { findKey } from "../../status/finds.ts";
 import { UNKNOWN_TIME } from "../../status/merge-finds.ts";
 import { formatDate } from "../common/format.ts";

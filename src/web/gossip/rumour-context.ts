@@ -1,4 +1,4 @@
-// Compares a rumour (a test broadcast) with the one before it, for the gossip view. The user tries to stop rumours by
+// Compares a rumour with the one before it, for the gossip view. The user tries to stop rumours by
 // cutting links, and after each cut the view starts another one at the same node. The functions here find out what the
 // cut changed, so that the captions and pictures can point to it.
 import { useRef } from "preact/hooks";
@@ -59,7 +59,7 @@ function previousRumour({ find }: Broadcast): Broadcast | null {
 }
 
 /**
- * Returns the links that are new since the network was first seen connected with a rumour (test broadcast). Omits cut
+ * Returns the links that are new since the network was first seen connected with a rumour. Omits cut
  * links, and links to nodes that joined later.
  */
 export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): readonly ShownLink[] {

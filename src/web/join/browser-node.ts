@@ -82,7 +82,7 @@ export class BrowserNode {
 		void this.#watchServer(peers);
 	}
 
-	/** Sends a test broadcast through the network. */
+	/** Sends a rumour through the network. */
 	startRumour(): void {
 		this.#send({ type: "rumour" });
 	}

@@ -1,11 +1,11 @@
-// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts
-// calls the tracker for each message. A broadcast is a PRIME message that announces a new prime, or a test broadcast,
-// which is a PRIME with the dummy exponent TEST_BROADCAST_EXPONENT (2).
+// Tracks the larumour that has passed through a visitor's node, so that their phone can show it. node-worker.ts
+// calls the tracker for each message. A broadcast is a PRIME message that announces a new prime, or a rumour,
+// which is a PRIME with the dummy exponent RUMOUR_EXPONENT (2).
 //
 // The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but
 // so does a real broadcast whose ttl has run out, and no field tells them apart. So the tracker guesses: a PRIME with
 // ttl 0 is housekeeping in the three cases that onReceived() lists.
-import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import { RUMOUR_EXPONENT } from "../../status/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
 export interface PassingBroadcast {
@@ -24,7 +24,7 @@ const NEW_NEIGHBOUR_MS = 2_000;
 
 export class BroadcastTracker {
 	/**
-	 * The latest broadcast, if any. It is replaced by a new object at each change, so that the caller can detect changes
+	 * The larumour, if any. It is replaced by a new object at each change, so that the caller can detect changes
 	 * by comparing references.
 	 */
 	latest: PassingBroadcast | null = null;
@@ -33,7 +33,7 @@ export class BroadcastTracker {
 	readonly #seenOriginators = new Set<number>();
 
 	/**
-	 * Handles an outgoing PRIME: adds `peer` to the recipients of the latest broadcast, or starts tracking a new
+	 * Handles an outgoing PRIME: adds `peer` to the recipients of the larumour, or starts tracking a new
 	 * broadcast if this node originated it.
 	 */
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
@@ -56,11 +56,11 @@ export class BroadcastTracker {
 
 		// 2. A neighbour repeats a prime that this node has already accepted, for example to introduce
 		//    its finder.
-		const isOldPrime = message.data !== TEST_BROADCAST_EXPONENT && acceptedExponents.includes(message.data);
+		const isOldPrime = message.data !== RUMOUR_EXPONENT && acceptedExponents.includes(message.data);
 
 		// 3. A neighbour introduces another node by repeating a PRIME with the dummy exponent that the
 		//    other node sent earlier.
-		const isNewOriginator = message.data === TEST_BROADCAST_EXPONENT && !this.#seenOriginators.has(msg_originator);
+		const isNewOriginator = message.data === RUMOUR_EXPONENT && !this.#seenOriginators.has(msg_originator);
 		this.#seenOriginators.add(msg_originator);
 
 		const isHousekeeping = ttl === 0 && (isFromNewNeighbour || isOldPrime || isNewOriginator);

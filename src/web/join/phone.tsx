@@ -3,7 +3,7 @@
 // through, so a room full of phones shows how it spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { TEST_BROADCAST_EXPONENT } from "../../status/finds.ts";
+import { RUMOUR_EXPONENT } from "../../status/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
 import { HISTORY, latestRecordReached, TIMED_EXPONENT } from "../audience/records.tsx";
 import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";
@@ -40,7 +40,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 		);
 	}
 
-	const colourClass = broadcast?.exponent === TEST_BROADCAST_EXPONENT ? "rumour" : "prime";
+	const colourClass = broadcast?.exponent === RUMOUR_EXPONENT ? "rumour" : "prime";
 	const [title, caption] =
 		broadcast !== null && isRecent && peers.length > 0 ? headlineOf(broadcast, node) : greetingOf(node);
 	return (
@@ -137,7 +137,7 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
 	const passedOn =
 		sentTo.length === 0 ? "There was no one to forward it to." : `You told ${receivers}, and they will pass it on.`;
-	if (exponent === TEST_BROADCAST_EXPONENT) {
+	if (exponent === RUMOUR_EXPONENT) {
 		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	}
 

@@ -47,7 +47,7 @@ function rethrow(error: Error): void {
  */
 function openLists(
 	key: string,
-	isResolved = (_exponent: number) => false,
+	isSettled = (_exponent: number) => false,
 	{ from = 20_000, hasRoom = (): boolean => true, onFailure = rethrow } = {},
 ): { readonly lists: KnownLists; readonly published: number[] } {
 	const published: number[] = [];
@@ -60,7 +60,7 @@ function openLists(
 		hasRoom,
 		checkpoint: () => () => true,
 		unpublishedRecords: () => 0,
-		isResolved,
+		isSettled,
 		feed,
 		onFailure,
 	});

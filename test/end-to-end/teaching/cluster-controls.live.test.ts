@@ -206,7 +206,7 @@ test("a killed node stays stopped until it is started, and then joins again", as
 	await until("the cluster reports the restart", () => cluster.stderr.includes(`node ${node}: restarted, pid`));
 });
 
-test("a new node joins, receives a test broadcast from others, and the dashboard shows its path", async () => {
+test("a new node joins, receives a rumour from others, and the dashboard shows its path", async () => {
 	expect(await post("add")).toBe(200);
 
 	const added = first + 3;

@@ -32,7 +32,7 @@ const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/$
 const post = async (path: string): Promise<number> => (await fetch(`${url}/${path}`, { method: "POST" })).status;
 const ids = (): number[] => Array.from({ length: NODES }, (_, index) => first + index);
 
-/** Starts a test broadcast, and returns its record once `receivers` nodes have received it. */
+/** Starts a rumour, and returns its record once `receivers` nodes have received it. */
 async function broadcast(node: number, receivers: number): Promise<Find> {
 	const { msg_id } = (await (await fetch(`${url}/${node}/rumour?hops=4`, { method: "POST" })).json()) as {
 		msg_id: number;
@@ -64,7 +64,7 @@ afterAll(async () => {
 	await cluster?.end("SIGTERM");
 });
 
-test("a test broadcast reaches all programs, and the page shows the same path as their own logs", async () => {
+test("a rumour reaches all programs, and the page shows the same path as their own logs", async () => {
 	const started = first + 1;
 	const { msg_id } = await broadcast(started, NODES - 1);
 	for (const id of ids().slice(0, -1)) {

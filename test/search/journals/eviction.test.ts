@@ -116,7 +116,7 @@ describe("a deleted journal", () => {
 
 		node.pass(2 * SECOND);
 		expect(node.shared).toMatchObject({ journals: 2, records: 7, leases: [], reservations: [] });
-		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(false);
 		expect(late.got("LEASE")).toEqual([]);
 		expect(late.got("HAVE").flatMap(({ data }) => data.heads.map(([key]) => key))).not.toContain(eve.key);
 		expect(node.database.journals).toHaveLength(2);
@@ -138,7 +138,7 @@ describe("a deleted journal", () => {
 		needRoom(node);
 		node.author("bob").publish(factor(A));
 		expect(node.author("bob").trust).toBe("untrusted");
-		expect(node.core.isResolved(A)).toBe(true);
+		expect(node.core.isSettled(A)).toBe(true);
 
 		node.author("eve").sign();
 		const peer = node.partner({ heads: [node.author("eve").head], forks: [node.author("eve").key] });

@@ -96,7 +96,7 @@ it("at the end of a search a node sends its final checksum, and earlier ones no 
 	for (let batch = 0; batch < batches; batch++) {
 		node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
 		node.run(() => node.journals.writer.write(node.now));
-		node.run(() => node.journals.announcer.onRangeResolved(node.now));
+		node.run(() => node.journals.announcer.onRangeSettled(node.now));
 		node.advance(10);
 	}
 

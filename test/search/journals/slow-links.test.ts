@@ -43,7 +43,7 @@ it("a partner that delivers its own journal slowly cannot withhold a trusted one
 
 	let seconds = 0;
 	for (const batch of [...eve.batches, ...mal.batches]) {
-		if (node.core.isResolved(A)) break;
+		if (node.core.isSettled(A)) break;
 		slow.send("RESULT", [batch]);
 		node.pass(9 * SECOND);
 		seconds += 9;

@@ -24,7 +24,7 @@ it("at the end of a search a new checksum is sent at once, and the next one 200 
 	node.sleep(1_000);
 	const counts = [0, 199, 1].map((ms) => {
 		write(node);
-		node.journals.announcer.onRangeResolved(node.now);
+		node.journals.announcer.onRangeSettled(node.now);
 		return checksumsWithin(node, ms);
 	});
 	expect(counts).toEqual([1, 0, 1]);

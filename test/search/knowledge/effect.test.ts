@@ -45,7 +45,7 @@ function after(...records: readonly (readonly [key: number, record: ResultRecord
 const none = { agrees: [], dispute: null, wrongKeys: [] };
 
 describe("a new record", () => {
-	it("resolves the exponent only if its key is trusted", () => {
+	it("settles the exponent only if its key is trusted", () => {
 		expect(after([1, ll(RIGHT)])).toEqual({ state: "tested", effect: { type: "first", ...none } });
 		expect(after([6, ll(RIGHT)])).toEqual({ state: "open", effect: { type: "first", ...none } });
 		expect(after([1, ll(ZERO)])).toEqual({ state: "prime", effect: { type: "first", ...none } });

@@ -247,7 +247,7 @@ describe("Knowledge", () => {
 		expect(knowledge.frontier).toBe(high);
 	});
 
-	it("reports a bounded range as resolved only when all of it was checked", () => {
+	it("reports a bounded range as settled only when all of it was checked", () => {
 		const knowledge = new Knowledge({ from: 100_000, to: 200_000 });
 		expect(knowledge.frontier).not.toBeNull();
 		for (const exponent of primesBetween(100_000, 200_001)) {

@@ -96,10 +96,10 @@ export class Oracle {
 	/** The intervals of blocks that need tests, below the highest exponent with a result. */
 	gaps(end: number): Block[] {
 		const frontier = this.frontier(end);
-		const resolved = numbersIn({ start: this.from, end: Math.min(end, this.to + 1) }).filter((exponent) =>
+		const settled = numbersIn({ start: this.from, end: Math.min(end, this.to + 1) }).filter((exponent) =>
 			RESOLVED.includes(this.state(exponent)),
 		);
-		const highest = resolved.at(-1);
+		const highest = settled.at(-1);
 		if (frontier === null || highest === undefined) return [];
 
 		const gaps: Block[] = [];

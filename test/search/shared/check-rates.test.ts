@@ -242,7 +242,7 @@ it.for(["after", "before"])("results published %s a key is trusted are double-ch
 
 	const ann = node.trusted("ann");
 	if (when === "after") ann.publish(...lies);
-	expect(node.core.isResolved(OPEN[0]!)).toBe(true);
+	expect(node.core.isSettled(OPEN[0]!)).toBe(true);
 
 	node.pass(10 * MINUTE);
 	expect(node.tests).toHaveLength(1);

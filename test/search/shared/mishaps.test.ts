@@ -130,7 +130,7 @@ it("a key loses trust with its only confirmer, also if that is rejected during a
 	node.restart({ workers: 1 });
 	expect(ann.trust).toBe("rejected");
 	expect(bob.trust).toBe("untrusted");
-	expect(node.core.isResolved(OPEN[0]!)).toBe(false);
+	expect(node.core.isSettled(OPEN[0]!)).toBe(false);
 });
 
 it("a run with --workers 0 does not give up a nearly finished test for a stranger's residue", () => {

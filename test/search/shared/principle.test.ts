@@ -119,8 +119,8 @@ describe("a double check", () => {
 	});
 });
 
-describe("a range that others have resolved", () => {
-	function resolved(res64?: string, { offersProofs = false } = {}): ScriptedNode {
+describe("a range that others have settled", () => {
+	function settled(res64?: string, { offersProofs = false } = {}): ScriptedNode {
 		const exponents = OPEN.filter((exponent) => exponent <= FACTORABLE[3]!);
 		const node = new ScriptedNode({ to: exponents.at(-1), doubleCheck: 0.05, secondsPerTest: 1_000, searches: false });
 
@@ -133,7 +133,7 @@ describe("a range that others have resolved", () => {
 	}
 
 	it("is settled only after one check, which a restart neither skips nor repeats", () => {
-		const node = resolved();
+		const node = settled();
 		node.pass(2 * MINUTE);
 		expect(node.events("range-settled")).toEqual([]);
 		expect(node.core.isDone).toBe(false);
@@ -152,7 +152,7 @@ describe("a range that others have resolved", () => {
 	});
 
 	it.for([false, true])("is open again if the results were invented (missing proofs: %s)", (offersProofs) => {
-		const node = resolved(WRONG, { offersProofs });
+		const node = settled(WRONG, { offersProofs });
 		const exponent = FACTORABLE[3]!;
 		for (let runs = 0; runs < 2; runs++) {
 			node.msUntil(() => node.running.has(exponent), 5 * MINUTE);
@@ -166,14 +166,14 @@ describe("a range that others have resolved", () => {
 	});
 
 	it("gets another check if a factor ends the first", () => {
-		const node = resolved();
+		const node = settled();
 		node.author("ann").publish(factor(node.tests[0]!));
 		expect(node.of("test")).toHaveLength(2);
 		expect(node.events("range-settled")).toEqual([]);
 	});
 
 	it("keeps the peers waiting, by a lease, until the last check is published", () => {
-		const node = resolved();
+		const node = settled();
 		const leasedBlocks = (): number => node.carrier.got("LEASE").at(-1).data[0]!.cells.length;
 		expect(leasedBlocks()).toBe(1);
 		node.finish();

@@ -15,13 +15,13 @@ describe("a key", () => {
 		bob.publish(ll(B), ll(C), ll(D), ll(A));
 		ann.publish(ll(B), ll(C));
 		expect(bob.status).toEqual({ key: bob.key, trust: "untrusted", batches: 1, records: 4, confirmed: 2 });
-		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(false);
 
 		node.clear();
 		ann.publish(ll(D));
 		expect(bob.status).toMatchObject({ trust: "trusted", confirmed: 0 });
 		expect(node.events("key-known")).toEqual([{ key: bob.key }]);
-		expect(node.core.isResolved(A)).toBe(true);
+		expect(node.core.isSettled(A)).toBe(true);
 	});
 
 	it("is not confirmed by untrusted keys", () => {
@@ -41,35 +41,35 @@ describe("a key", () => {
 		ann.publish(ll(A), ll(B), ll(C));
 		expect(bob.trust).toBe("trusted");
 		expect(eve.trust).toBe("trusted");
-		expect(node.core.isResolved(F)).toBe(true);
+		expect(node.core.isSettled(F)).toBe(true);
 
 		node.pass(SECOND);
 		ann.publish(LIE);
 
 		const trust = () => ({ ann: ann.trust, bob: bob.trust, eve: eve.trust, dan: dan.trust });
 		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
-		expect(node.core.isResolved(F)).toBe(false);
+		expect(node.core.isSettled(F)).toBe(false);
 
 		node.restart({ isCrash: true });
 		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
-		expect(node.core.isResolved(F)).toBe(false);
+		expect(node.core.isSettled(F)).toBe(false);
 	});
 
-	it("resolves an exponent with a true factor while it is untrusted, until it is rejected", () => {
+	it("settles an exponent with a true factor while it is untrusted, until it is rejected", () => {
 		const node = new ScriptedNode({ searches: false });
 		const [ann, exponent] = [node.author("ann"), FACTORABLE[1]!];
 		ann.publish(factor(exponent));
-		expect(node.core.isResolved(exponent)).toBe(true);
+		expect(node.core.isSettled(exponent)).toBe(true);
 
 		ann.publish(LIE, factor(FACTORABLE[2]!), LIE);
 		expect(node.events("factor-refused")).toEqual([{ key: ann.key, exponent: LIE[0] }]);
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-factor", exponent: LIE[0] }]);
 		expect(ann.status!.records).toBe(1);
-		expect(node.core.isResolved(exponent)).toBe(false);
+		expect(node.core.isSettled(exponent)).toBe(false);
 
 		node.restart({ isCrash: true });
 		expect(ann.trust).toBe("rejected");
-		expect(node.core.isResolved(exponent)).toBe(false);
+		expect(node.core.isSettled(exponent)).toBe(false);
 	});
 
 	it("is rejected if it has called a number prime that has a factor", () => {
@@ -100,11 +100,11 @@ describe("a key", () => {
 		expect(node.events("key-forked")).toEqual([{ key: ann.key }]);
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "two-histories", exponent: null }]);
 		expect(ann.trust).toBe("forked");
-		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(false);
 
 		node.restart({ isCrash: true });
 		expect(ann.trust).toBe("forked");
-		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(false);
 	});
 
 	it("is trusted at once by a node without workers, until it is rejected", () => {
@@ -117,18 +117,18 @@ describe("a key", () => {
 		eve.publish(LIE);
 		node.pass(SECOND);
 		expect(ann.trust).toBe("trusted");
-		expect(node.core.isResolved(A)).toBe(true);
-		expect(node.core.isResolved(B)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(true);
+		expect(node.core.isSettled(B)).toBe(false);
 
 		node.restart();
 		expect(ann.trust).toBe("trusted");
 		expect(eve.trust).toBe("rejected");
-		expect(node.core.isResolved(B)).toBe(false);
+		expect(node.core.isSettled(B)).toBe(false);
 
 		node.restart({ workers: 1 });
 		expect(ann.trust).toBe("untrusted");
 		expect(eve.trust).toBe("rejected");
-		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.core.isSettled(A)).toBe(false);
 	});
 
 	it.for([
@@ -157,7 +157,7 @@ describe("a key", () => {
 		ann.publish(ll(A));
 		node.restart({ isCrash: true });
 		expect(ann.trust).toBe("trusted");
-		expect(node.core.isResolved(A)).toBe(true);
+		expect(node.core.isSettled(A)).toBe(true);
 		expect(node.events("key-known")).toEqual([]);
 	});
 

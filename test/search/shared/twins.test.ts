@@ -55,7 +55,7 @@ class Twin {
 		return {
 			tests: EXPONENTS.filter((exponent) => node.running.has(exponent)),
 			proofsChecked: this.#proofsChecked.toSorted((a, b) => a - b),
-			resolved: EXPONENTS.filter((exponent) => node.core.isResolved(exponent)),
+			settled: EXPONENTS.filter((exponent) => node.core.isSettled(exponent)),
 			trust: NAMES.map((name) => node.author(name).trust),
 			reserved: node.shared.reservations.map(({ exponent }) => exponent),
 		};

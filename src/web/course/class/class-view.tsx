@@ -11,7 +11,7 @@ import "./class.css";
 /** The largest class size for which the joining instructions get extra room. */
 const FEW_STUDENTS = 16;
 /**
- * How long a rumour (a test broadcast) stays on screen before the newest prime replaces it, so that the teacher can
+ * How long a rumour stays on screen before the newest prime replaces it, so that the teacher can
  * talk about it.
  */
 const RUMOUR_SHOWN_SECONDS = 30;
@@ -52,7 +52,7 @@ export function ClassView({ url, invitation, students }: ClassViewProps) {
 }
 
 /**
- * Switches the view from a rumour (a test broadcast) back to the newest prime after a delay, because the projected view
+ * Switches the view from a rumour back to the newest prime after a delay, because the projected view
  * has no button for that.
  */
 function useReturnToPrimes(): void {

@@ -1,5 +1,5 @@
 // Stands in for the server on the exercise page, which has none (standalone.tsx). It feeds the model events like those
-// of a real cluster's server, and accepts the commands to start a rumour (a test broadcast) and to cut or restore a
+// of a real cluster's server, and accepts the commands to start a rumour and to cut or restore a
 // link. The nodes themselves are simulated in a worker (rumour-network.ts).
 import { fieldsOf } from "../../../common/loose-json.ts";
 import { linkKey, network } from "../../model/network.ts";
