@@ -15,7 +15,7 @@ export interface Point {
 	readonly shift: number;
 	/** ceil(exponent / 8) bytes, little-endian. */
 	readonly residue: Uint8Array;
-	/** The checksum of the other three fields. It is missing in data saved by earlier versions. */
+	/** The checksum of the other three fields. A save may lack it, as Prime95's do. */
 	readonly checksum?: number | undefined;
 }
 
@@ -56,7 +56,7 @@ export function withChecksum({ iteration, shift, residue }: Point): Point {
 	return { iteration, shift, residue, checksum: checksumOf(`${iteration} ${shift} `, residue) };
 }
 
-/** Whether the point matches its checksum. Points from earlier versions have none, and always pass. */
+/** Whether the point matches its checksum. A point without one passes. */
 export function isIntact(point: Point): boolean {
 	return point.checksum === undefined || point.checksum === withChecksum(point).checksum;
 }

@@ -44,8 +44,8 @@ const SHARE_OF_MEMORY = 0.5;
 
 /** An entry of cores.json: the split into workers and threads that a benchmark chose. */
 interface Measured extends Division {
-	/** The most workers that were tried. Earlier versions did not store this. */
-	readonly maxWorkers?: number;
+	/** The most workers that were tried. */
+	readonly maxWorkers: number;
 }
 
 interface Request extends Pick<EngineOptions, "kernel"> {
@@ -105,7 +105,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const key = `${cpus()[0]?.model.trim() ?? process.arch}, ${cores} cores, exponents near 2^${Math.round(Math.log2(exponent))}`;
 	const text = (await readIfPresent(path))?.toString() ?? "";
 	const stored: Record<string, Partial<Measured> | null> = { ...attempt(() => JSON.parse(text), {}) };
-	const { workers, threads, maxWorkers = cores } = stored[key] ?? {};
+	const { workers, threads, maxWorkers = 0 } = stored[key] ?? {};
 	const before = divisions.find((division) => division.workers === workers && division.threads === threads);
 	if (before !== undefined && mostTests.workers <= maxWorkers) {
 		return { ...before, reason: `as chosen before; delete ${path} to measure again` };

@@ -13,8 +13,8 @@ export interface Machine {
 	readonly host: string;
 	/** Identifies the running kernel. Empty except on Linux. */
 	readonly boot: string;
-	/** The UTS namespace, which holds the host name. Empty except on Linux, and missing in leases up to 1.7.0. */
-	readonly uts?: string;
+	/** The UTS namespace, which holds the host name. Empty except on Linux. */
+	readonly uts: string;
 	/** Whether the folder is on one of the machine's own disks. */
 	readonly isLocalDisk: boolean;
 }

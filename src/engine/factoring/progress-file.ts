@@ -8,6 +8,7 @@ import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { testsFolder } from "../saves/saves.ts";
+import { isPlausibleNote } from "../saves/upgrade.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
 
 interface FactoringProgress {
@@ -67,15 +68,6 @@ function encode(content: Content): string {
 /** Returns undefined if the text is damaged, or belongs to another exponent. */
 function decode(text: string, exponent: number): FactoringProgress | undefined {
 	const { sum, ...content }: Content & { readonly sum?: string } = Object(attempt(() => JSON.parse(text), undefined));
-	const isIntact = sum === undefined ? isValidOldFile(content) : encode(content) === text;
+	const isIntact = sum === undefined ? isPlausibleNote(content) : encode(content) === text;
 	return isIntact && content.exponent === exponent ? content : undefined;
-}
-
-/** Validates a file from an early version. Those have no checksum, so only the field types can be checked. */
-function isValidOldFile({ exponent, tried, b1 = 0, b2 = 0, b1Done = false, ...others }: Content): boolean {
-	return (
-		[exponent, tried, b1, b2].every(Number.isSafeInteger) &&
-		typeof b1Done === "boolean" &&
-		Object.keys(others).length === 0
-	);
 }

@@ -5,7 +5,7 @@
 // The Gerbicz error check (sequence/gerbicz.ts) covers it, in a form for any exponent. A
 // block squares L times and multiplies by 3^c, where c is the number formed by its L bits of E. So the right side of
 // the equation gets the further factor 3^S, where S is the sum of the c of all blocks.
-import { checksumOf, DamagedStateError, withChecksum } from "../checksums.ts";
+import { checksumOf, DamagedStateError } from "../checksums.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { SequenceState } from "../saves/save-file.ts";
 import { GerbiczSequence } from "../sequence/gerbicz.ts";
@@ -29,7 +29,7 @@ export class StageOne extends GerbiczSequence {
 	readonly #checksumOfBits: number;
 
 	constructor({ squarer, exponentBits, resume }: StageOneOptions) {
-		super({ squarer, iterations: exponentBits.length - 1, shift: 0, resume: resume && withErrorCheck(resume) }, 3);
+		super({ squarer, iterations: exponentBits.length - 1, shift: 0, resume }, 3);
 		this.#checksumOfBits = checksumOf("", toBits(exponentBits.slice(1)));
 		this.#bits = toBits(exponentBits.slice(1));
 	}
@@ -85,13 +85,6 @@ export class StageOne extends GerbiczSequence {
 function toBits(binary: string): Uint8Array {
 	// The character codes of "0" and "1" differ in their lowest bit.
 	return Buffer.from(binary, "latin1").map((digit) => digit & 1);
-}
-
-/** Upgrades a save from a version without the error check, by treating its current residue as verified. */
-function withErrorCheck(state: SequenceState): SequenceState {
-	if (state.gerbicz !== undefined) return state;
-	const current = withChecksum(state.current);
-	return { ...state, current, verified: current };
 }
 
 /** Returns, in binary, the power E to which stage 1 raises 3. `exponent` is the p of 2^p - 1. */

@@ -15,7 +15,6 @@
 // never report a false one. The stage's own state has checksums (StageTwoState).
 import { assertIntact, CheckedRecord, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
-import { primesUpTo } from "../integers/primes.ts";
 import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, Save, SequenceState, Sweep } from "../saves/save-file.ts";
 import { Sequence } from "../sequence/sequence.ts";
@@ -195,24 +194,5 @@ function progressOf({ coveredUpTo: covered, sweep }: Position): string {
 
 /** Returns the number up to which a saved second stage has covered all primes. */
 export function coveredUpTo({ iterations, state }: Save, b1: number, b2: number): number {
-	const { current, pairing, doneUpTo } = state;
-	if (current.iteration >= iterations) return b2;
-	// Only saves of earlier versions have `pairing` or `doneUpTo`.
-	if (pairing !== undefined) return coveredByOldPairing(pairing, current.iteration, b2);
-	return state.coveredUpTo ?? doneUpTo ?? b1;
-}
-
-/**
- * Returns a number up to which all primes are certainly covered, for an old save that recorded only its count of
- * multiplications. Each multiplication covered one prime or a pair. The primes ascended from `pairing.from`, except
- * that those of a pair were up to 2 * reach apart.
- */
-function coveredByOldPairing(pairing: { from: number; reach: number }, multiplications: number, b2: number): number {
-	let primesLeft = multiplications;
-	for (const prime of primesUpTo(b2)) {
-		if (prime <= pairing.from) continue;
-		if (primesLeft === 0) return Math.max(pairing.from, prime - 2 * pairing.reach);
-		primesLeft--;
-	}
-	return pairing.from;
+	return state.current.iteration >= iterations ? b2 : (state.coveredUpTo ?? b1);
 }

@@ -7,12 +7,14 @@
 import { hash } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readIfPresent, removeAtomically, sync } from "../../platform/atomic-file.ts";
+import { readIfPresent, removeAtomically } from "../../platform/atomic-file.ts";
+import { sync } from "../../platform/fsync.ts";
 import { attempt } from "../../common/attempt.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { ensureFolder, open, renameSync, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
+import { upgradeResidues } from "../saves/upgrade.ts";
 
 /** How many residues may be held in memory while they cannot be written to disk. Each takes up to 50 MB. */
 const MAX_PENDING = 8;
@@ -51,7 +53,7 @@ export class ResidueStore {
 
 	constructor(options: ResidueStoreOptions) {
 		this.#options = options;
-		attempt(() => this.#renameOldFiles(), undefined);
+		attempt(() => upgradeResidues(options.folder), undefined);
 
 		let { power } = options;
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
@@ -176,14 +178,6 @@ export class ResidueStore {
 			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) {
 				attempt(() => rmSync(join(folder, name)), undefined);
 			}
-		}
-	}
-
-	/** Renames the ".unverified" files, in which earlier versions kept residues until the next error check. */
-	#renameOldFiles(): void {
-		const { folder } = this.#options;
-		for (const name of readdirSync(folder)) {
-			if (name.endsWith(".unverified")) renameSync(join(folder, name), this.#path(Number.parseInt(name, 10)));
 		}
 	}
 

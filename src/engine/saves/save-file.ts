@@ -11,7 +11,7 @@ import { fieldsOf } from "../../common/loose-json.ts";
 import { isIntact, type Point } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
-import { shiftsAgree } from "../sequence/shifts.ts";
+import { isPlausible, type OldPosition, upgradeSave } from "./upgrade.ts";
 
 export type { Point };
 
@@ -37,15 +37,8 @@ export interface SequenceState {
 	/** The state of the Gerbicz error check. Only the probable-prime test (PRP) and the first stage of P-1 have one. */
 	readonly gerbicz?: GerbiczState | undefined;
 	/**
-	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives
-	 * `coveredUpTo` from it.
-	 */
-	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
-	/** Only in P-1 stage 2 saves of earlier versions: all primes up to this bound are done. */
-	readonly doneUpTo?: number | undefined;
-	/**
-	 * Only for stage 2 of P-1: the position in the range of primes at which to resume. Unlike with `doneUpTo`, some
-	 * smaller primes may still be pending, because the stage handles them through one of their multiples.
+	 * Only for stage 2 of P-1: the position in the range of primes at which to resume. Some smaller primes may still be
+	 * pending, because the stage handles them through one of their multiples.
 	 */
 	readonly coveredUpTo?: number | undefined;
 	readonly sweep?: Sweep | undefined;
@@ -93,9 +86,9 @@ export interface GerbiczState {
 	readonly product: Uint8Array;
 	/**
 	 * True if the current residue ends a block and the Gerbicz check must run next. `product` then does not include that
-	 * residue. Saves of earlier versions lack this field.
+	 * residue.
 	 */
-	readonly checkDue?: boolean | undefined;
+	readonly checkDue: boolean;
 	/**
 	 * The test's final residue. It is set while the sequence squares on past its last iteration to reach the next Gerbicz
 	 * check.
@@ -169,7 +162,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 
-	const { kind, exponent, iterations, history, block, checkDue } = header;
+	const { kind, exponent, iterations, history, block, checkDue = false } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -198,15 +191,14 @@ export function decodeSave(file: Uint8Array): Save {
 			: { block, product: nextResidue(), checkDue, final, checking: header.checking && nextPoint("checking") };
 	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
 
-	// Old saves have no checksum per residue, so their iteration counts are checked against their shifts instead.
-	const agrees = (point: Point): boolean => point.checksum !== undefined || shiftsAgree(point, current, exponent);
-	if (!agrees(verified) || (final !== undefined && (final.iteration !== iterations || !agrees(final)))) {
+	const { coveredUpTo, sweep, maxSlots, audit, needsMargin } = header;
+	const state = { kind, exponent, current, verified, gerbicz, coveredUpTo, sweep, maxSlots, audit, needsMargin };
+	const isFinalPlausible = final === undefined || (final.iteration === iterations && isPlausible(final, state));
+	if (!isPlausible(verified, state) || !isFinalPlausible) {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");
 	}
 
-	const { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin } = header;
-	const position = { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin };
-	return { iterations, state: { kind, exponent, current, verified, gerbicz, ...position }, history };
+	return upgradeSave({ iterations, state, history }, header);
 }
 
 /** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */
@@ -228,7 +220,7 @@ export function summaryOf(firstBytes: Uint8Array): {
  * Parses a save's header and validates its structure. The file's SHA-256 is not enough, because it cannot reveal
  * corruption that happened in memory before the file was written.
  */
-function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
+function decodeHeader(file: Uint8Array): { readonly header: Header & OldPosition; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
 	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");
 

@@ -1,30 +1,15 @@
-// Checks the "points" (residues with their iteration numbers) of a probable-prime test that was saved by an earlier
-// version, or by Prime95. They have no checksums of their own, and the file's checksum was taken only when it was
-// written: a bit may have flipped during the hours before. So arithmetic must show that they are right. gerbicz.ts
-// explains the notation.
+// Checks the "points" (residues with their iteration numbers) of a probable-prime test whose save has no checksums for
+// them: an old format of ours, or Prime95's. The file's checksum was taken only when it was written, and a bit may have
+// flipped during the hours before. So arithmetic must show that they are right. gerbicz.ts explains the notation.
 import { DamagedStateError, withChecksum } from "../checksums.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
 import { bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { Point } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
-import type { Sequence } from "./sequence.ts";
 
 /** The minimum size for comparing residues byte by byte. Shorter ones could resemble each other by chance. */
 const MIN_BYTES_TO_COMPARE = 16;
-
-/**
- * Whether a check is due in a save from an early version, which did not record it. Those versions checked after
- * `blockLength` blocks, and after the last block.
- */
-export function isCheckDueInOldSave(
-	{ iteration, iterations }: Pick<Sequence, "iteration" | "iterations">,
-	verified: Point,
-	blockLength: number,
-): boolean {
-	const done = iteration - verified.iteration;
-	return done > 0 && done % blockLength === 0 && (done === blockLength ** 2 || iteration >= iterations);
-}
 
 /**
  * Returns the point to roll back to after a failed check. In the notation of gerbicz.ts, `power` is d(k-1)^(2^L), and

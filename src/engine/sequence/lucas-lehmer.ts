@@ -4,7 +4,6 @@
 // To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign which can be computed from
 // s(i), and after the start it is never +1 in a correct test. An error makes it +1 with probability 1/2. The base class
 // handles rollback and the random bit rotation ("shift").
-import { withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, lucasLehmerSymbol } from "../integers/half-gcd.ts";
@@ -53,8 +52,6 @@ export class LucasLehmer extends Sequence {
 
 	constructor(options: LucasLehmerOptions) {
 		super(options, 4);
-		// Saves of earlier versions have no checksums.
-		if (this.verified.checksum === undefined) this.verified = withChecksum(this.verified);
 		this.#checkMs = MS_AT_A_MILLION * (this.exponent / 1_000_000) ** TIME_EXPONENT;
 		const uncheckedShare = 1 - this.verified.iteration / Math.max(1, this.iteration);
 		this.#lastCheckAt = this.#startedAt - 1_000 * (options.earlierSeconds ?? 0) * uncheckedShare;

@@ -517,14 +517,13 @@ describe("both stages of P-1", () => {
 	});
 
 	it("resume from a save of version 0.1.0, however large B2 is", () => {
-		const point = { iteration: 30_000, shift: 0, residue: new Uint8Array() };
+		const point = { iteration: 30_000, shift: 0, residue: residueBytes(5n, 1213) };
 		const pairing = { from: 1000, step: 30, reach: 15 };
 		const state = { kind: "P-1 stage 2", exponent: 1213, current: point, verified: point, pairing } as const;
-		const done = coveredUpTo(
-			{ iterations: 1e9, state, history: { seconds: 0, errors: 0, roundOff: 0 } },
-			1000,
-			2 ** 40,
-		);
+		const file = Buffer.concat([
+			...encodeSave({ iterations: 1e9, state, history: { seconds: 0, errors: 0, roundOff: 0 } }),
+		]);
+		const done = coveredUpTo(decodeSave(file), 1000, 2 ** 40);
 
 		let primes = 0;
 		for (let number = 1001; number <= done + 2 * pairing.reach; number++) {
