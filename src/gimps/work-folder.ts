@@ -11,7 +11,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { checksumOf } from "../engine/checksums.ts";
 import { EngineError, type TestKind } from "../engine/engine.ts";
 import { numberName } from "../engine/limits.ts";
 import { importUnfinishedTest, logUnsupportedWork } from "../engine/prime95-import.ts";
@@ -25,9 +24,11 @@ import { createDiskReserve } from "./disk-reserve.ts";
 import { withFileLock } from "./file-lock.ts";
 import { checkLink, checkWritable, findStartValue, removeTemporaryFiles } from "./folder-checks.ts";
 import { removeMlucasProgress } from "./mlucas-progress.ts";
+import { checksumOfRecording, type FactoringDone, isIntact, type Recording } from "./recording.ts";
 import { completes, type GimpsResult, numberOf, parseResult } from "./result.ts";
 import { ResultsFile } from "./results-file.ts";
-import { readJson, readText } from "./text-file.ts";
+import { readText } from "./text-file.ts";
+import { readRecordings, removeOldLog, restoreHiddenLines } from "./upgrade.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
 import { keyOf, type UnusableLine, Worktodo } from "./worktodo.ts";
 
@@ -40,7 +41,6 @@ interface WorkFolderOptions extends FolderOptions {
 }
 
 type DroppedLine = UnusableLine & { readonly assignment: Assignment | undefined };
-type FactoringDone = Pick<TestAssignment, "tfBits" | "testsSaved">;
 
 export interface RecordOptions {
 	/**
@@ -55,41 +55,6 @@ export interface RecordOptions {
 	 * until markConfirmed() is called.
 	 */
 	readonly isUnconfirmed?: boolean;
-}
-
-/**
- * An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names of its fields are
- * part of the file format.
- */
-interface Recording {
-	/**
-	 * The text to append to the results file. `offset` is that file's length before the first try; a replay looks for the
-	 * text from there on.
-	 */
-	readonly result: { readonly line: ByteString; readonly offset: number | null } | null;
-	/** The key of the assignment's line in worktodo.txt (see keyOf). */
-	readonly key: string;
-	/**
-	 * The new values for the assignment's line in worktodo.txt, or null to remove it. Earlier versions stored the whole
-	 * new line as a string.
-	 */
-	readonly rest: FactoringDone | string | null;
-	/**
-	 * How many lines of worktodo.txt matched `key` before the file was changed. If the count differs during crash
-	 * recovery, the change is assumed to be complete.
-	 */
-	readonly count: number | null;
-	/** The line to add to the list of unconfirmed primes. */
-	readonly unconfirmed?: string | undefined;
-	/** The exponent of a finished test, whose save files are deleted. */
-	readonly tested: number | null;
-	/** The input file to delete after a "Cert=" assignment has finished. Earlier versions stored null for none. */
-	readonly used?: string | null | undefined;
-	/**
-	 * A checksum of the other fields. Change them only through #update(), which recomputes it. Earlier versions stored no
-	 * checksum.
-	 */
-	checksum?: number;
 }
 
 export class WorkFolder {
@@ -128,11 +93,7 @@ export class WorkFolder {
 			this.#results.refresh();
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
 
-			// Earlier versions kept a write-ahead log with a single entry, in recording.json.
-			const oldLog = join(dataDir, "recording.json");
-			const logged = [oldLog, this.#paths.recordings].flatMap(
-				(path) => (readJson(path) ?? []) as Recording | Recording[],
-			);
+			const logged = readRecordings(dataDir, this.#paths.recordings);
 			const intact = logged.filter(isIntact);
 			for (const recording of intact) this.#pendingRecordings.add(recording);
 
@@ -143,8 +104,9 @@ export class WorkFolder {
 				attempt(() => this.#saveRecordings(), undefined);
 			}
 
+			await this.#worktodo.withLock(() => restoreHiddenLines(this.#worktodo));
 			for (const recording of intact) await this.#apply(recording);
-			rmSync(oldLog, { force: true });
+			removeOldLog(dataDir);
 			await this.#worktodo.withLock(this.#worktodo.resumeMerge);
 			removeTemporaryFiles(folder, dataDir);
 			this.#reserve.refill();
@@ -166,15 +128,6 @@ export class WorkFolder {
 	/** Whether a write is waiting for disk space. */
 	get isDiskFull(): boolean {
 		return this.#reserve.isFull();
-	}
-
-	/** Restores the lines of worktodo.txt that version 1.5.0 commented out. */
-	restoreHiddenLines(): Promise<void> {
-		const file = this.#worktodo;
-		return this.#enqueue(async () => {
-			if (!(await file.read()).hasHiddenLines) return;
-			await file.withLock(() => file.save(file.load().withHiddenLinesRestored()));
-		});
 	}
 
 	/** Comments out the line with this assignment id, naming the cause. Returns the line, if there was one. */
@@ -205,7 +158,7 @@ export class WorkFolder {
 	record(assignment: Assignment, result: GimpsResult | null, options: RecordOptions = {}): Promise<GimpsResult | null> {
 		const { factoringDone, onWait, isUnconfirmed = false } = options;
 		const isTest = assignment.type === "test";
-		const recording: Recording = {
+		const changes = {
 			key: keyOf(assignment),
 			rest: factoringDone ?? null,
 			tested: isTest && factoringDone === undefined && !isUnconfirmed ? assignment.exponent : null,
@@ -214,7 +167,7 @@ export class WorkFolder {
 			result: result && { line: encodeResult(result), offset: null },
 			count: null,
 		};
-		recording.checksum = checksumOfRecording(recording);
+		const recording: Recording = { ...changes, checksum: checksumOfRecording(changes) };
 		this.#pendingRecordings.add(recording);
 
 		if (this.#reserve.isFull()) onWait?.();
@@ -333,7 +286,7 @@ export class WorkFolder {
 		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not
 		//    resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
-		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
+		if (certificateInput !== undefined) rmSync(certificateInput, { force: true });
 		if (result !== null) removeMlucasProgress(this.path, Number(parseResult(result.line)["exponent"]));
 
 		// Check that the folder is still available: during a disk outage the deletions above silently do nothing.
@@ -402,17 +355,8 @@ export class WorkFolder {
 	}
 }
 
-function checksumOfRecording(recording: Recording): number {
-	return checksumOf(JSON.stringify({ ...recording, checksum: undefined }));
-}
-
-function isIntact(recording: Recording): boolean {
-	return recording.checksum === undefined || recording.checksum === checksumOfRecording(recording);
-}
-
 /** The assignment's new line in worktodo.txt; undefined if the line is to be removed. */
 function updatedLine({ rest: update }: Recording, line: Assignment): string | undefined {
-	if (typeof update === "string") return update;
 	return update !== null && line.type === "test" ? formatLine({ ...line, ...update }) : undefined;
 }
 

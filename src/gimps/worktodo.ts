@@ -29,8 +29,6 @@ const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_l
 /** The marker that overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
 export const CROSSED_OUT: ByteString = ";~#~";
 
-/** The prefix with which version 1.5.0 hid lines from AutoPrimeNet. It stayed in the file if the process was killed. */
-const SET_ASIDE: ByteString = "; set aside by gimps-node: ";
 /** Matches a line that was commented out because the server cancelled its assignment. */
 const DROPPED = /^\uFEFF?; dropped by the server \(([a-z ]+)\): (.*)$/;
 
@@ -57,7 +55,6 @@ interface Line {
 export class Worktodo {
 	readonly refused: RefusedLine[] = [];
 	readonly dropped: UnusableLine[] = [];
-	#hasHiddenLines = false;
 	#lines: Line[] = [];
 	/** The lines with an assignment, in the order of the file. */
 	readonly #open = new Set<Line>();
@@ -66,7 +63,7 @@ export class Worktodo {
 	#hasCrossedOutLines = false;
 
 	/**
-	 * Parses the text of worktodo.txt. `previous` is an earlier version of the same file, whose assignments are not
+	 * Parses the text of worktodo.txt. `previous` is the same file as it was last read, whose assignments are not
 	 * parsed again. Throws EngineError if there are too many lines.
 	 */
 	constructor(text: ByteString, previous?: Worktodo) {
@@ -153,15 +150,6 @@ export class Worktodo {
 		return shown(line?.text ?? "");
 	}
 
-	get hasHiddenLines(): boolean {
-		return this.#hasHiddenLines;
-	}
-
-	/** Returns a new list without the SET_ASIDE prefixes. */
-	withHiddenLinesRestored(): Worktodo {
-		return new Worktodo(this.#lines.map(({ text }) => withPrefix(text, "")).join(""), this);
-	}
-
 	/**
 	 * Comments out the lines with this id. Returns the new list and the first such line, or undefined if there is none.
 	 * `cause` is the server's response in lower case.
@@ -236,7 +224,6 @@ export class Worktodo {
 		const { text, assignment } = line;
 		this.#lines.push(line);
 		this.#hasCrossedOutLines ||= text.startsWith(CROSSED_OUT);
-		this.#hasHiddenLines ||= withoutBom(text).startsWith(SET_ASIDE);
 		if (assignment === undefined) return;
 
 		this.#open.add(line);
@@ -252,7 +239,7 @@ export class Worktodo {
 	 * `refused`.
 	 */
 	#parse(text: ByteString): Assignment | undefined {
-		const line = toReadable(withPrefix(text, ""));
+		const line = toReadable(text);
 		const [, cause, droppedLine] = DROPPED.exec(line) ?? [];
 		if (cause !== undefined && droppedLine !== undefined) this.dropped.push(describeDropped(droppedLine, cause));
 
@@ -316,15 +303,15 @@ function describeDropped(line: string, cause: string): UnusableLine {
 	return { line, reason: `the GIMPS server responded with "${cause}"; ${remedy}` };
 }
 
-/** Prepends `prefix` to a line, replacing any SET_ASIDE prefix. A byte-order mark stays in front. */
+/** Prepends `prefix` to a line. A byte-order mark stays in front. */
 function withPrefix(text: ByteString, prefix: ByteString): ByteString {
 	const rest = withoutBom(text);
 	const bom = text.slice(0, text.length - rest.length);
-	return bom + prefix + (rest.startsWith(SET_ASIDE) ? rest.slice(SET_ASIDE.length) : rest);
+	return bom + prefix + rest;
 }
 
 function shown(text: ByteString): string {
-	return toReadable(withPrefix(text, "")).trim();
+	return toReadable(text).trim();
 }
 
 /** Decodes a line, and removes ASCII control characters other than tabs. */

@@ -325,6 +325,14 @@ describe("a folder with work", () => {
 		expect(await readdir(join(folder, "gimps-data"))).toEqual(["reserve"]);
 	});
 
+	it("replays an entry that has the test's whole new line", async () => {
+		await put("worktodo.txt", "Test=110503,40,0\n");
+		const recording = { key: "Test,,110503", rest: "Test=110503,52,1", tested: null, result: null, count: null };
+		await put("gimps-data/recording.json", JSON.stringify(recording));
+		await open().recover();
+		expect(await text("worktodo.txt")).toBe("Test=110503,52,1\n");
+	});
+
 	it("completes an overwrite of worktodo.txt that an older version has started", async () => {
 		await put("worktodo.txt", "Test=89\nTest=89\n");
 		await put("gimps-data/worktodo.begun", JSON.stringify({ before: "Test=61\nTest=89\n", after: "Test=89\n" }));

@@ -281,7 +281,6 @@ async function work(
 		// it is the folder's only user, and nobody would notice it waiting for them.
 		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
-		await folder.restoreHiddenLines();
 		markSentByPrime95(dir, log);
 		onState("running");
 
