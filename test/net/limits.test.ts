@@ -2,7 +2,8 @@
 // hold.
 import { expect, it } from "vitest";
 import { LARGEST_EXPONENT } from "../../src/search/exponents.ts";
-import { readLeases } from "../../src/protocol/messages/shared.ts";
+import { read } from "../../src/common/json-schemas.ts";
+import { LEASES } from "../../src/protocol/messages/shared.ts";
 import { MAX_BLOCKS_PER_LEASE, MAX_LEASES_PER_MESSAGE } from "../../src/search/limits.ts";
 import { MAX_BATCH_BYTES } from "../../src/search/batch.ts";
 import * as limits from "../../src/net/limits.ts";
@@ -31,7 +32,10 @@ it("two batches fit in a line", () => {
 it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])("a full LEASE fits in a line, up to exponent %i", (last) => {
 	const cells = Array.from({ length: MAX_BLOCKS_PER_LEASE }, (_, index) => last - MAX_BLOCKS_PER_LEASE + index + 1);
 	const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
-	const read = readLeases(Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease));
+	const read = read(
+		LEASES,
+		Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease),
+	);
 	expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
 	expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
 });

@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
 import { type Batch, recordsOf } from "../../src/search/batch.ts";
-import { isEncodedRecord, readBatches, readProofPiece } from "../../src/protocol/messages/shared.ts";
+import { read } from "../../src/common/json-schemas.ts";
+import { isEncodedRecord, BATCHES, PIECE } from "../../src/protocol/messages/shared.ts";
 import { base64Length, proofsOf, proofToWire } from "../../src/search/payloads.ts";
 import { resultsIn, toWire, type JournalRecord } from "../../src/search/record.ts";
 
@@ -14,7 +15,8 @@ function batch(...records: JournalRecord[]): Batch {
 
 describe("a proof in a batch", () => {
 	it("is read back unchanged, and does not count as a result", () => {
-		const [read] = readBatches(
+		const [read] = read(
+			BATCHES,
 			JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofToWire(PROOF))])),
 		)!;
 		expect(proofsOf(read!)).toEqual([PROOF]);
@@ -46,7 +48,7 @@ describe("a piece of a proof file", () => {
 			{ hash: HASH, at: PROOF_PIECE_BYTES, bytes: "" },
 			{ hash: HASH, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES)) },
 		]) {
-			expect(readProofPiece(piece)).toEqual(piece);
+			expect(read(PIECE, piece)).toEqual(piece);
 		}
 	});
 
@@ -59,7 +61,7 @@ describe("a piece of a proof file", () => {
 		[{ hash: HASH, at: 0, bytes: 5 }],
 		[{ hash: HASH, at: 0, bytes: "=" }],
 		[{ hash: HASH, at: 0, bytes: "x".repeat(base64Length(PROOF_PIECE_BYTES) + 1) }],
-	])("is rejected if it is malformed: %j", (value) => expect(readProofPiece(value)).toBeUndefined());
+	])("is rejected if it is malformed: %j", (value) => expect(read(PIECE, value)).toBeUndefined());
 
 	it("has the length that base64Length returns", () => {
 		for (let bytes = 0; bytes < 10; bytes++) {
