@@ -5,12 +5,11 @@
 // A leftover temporary file is removed, never reused. A suspended process that has lost the folder (write-fence.ts) may
 // still have it open, and process ids repeat across hosts and containers.
 import { chmodSync, chownSync, type Stats, statSync } from "node:fs";
-import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isSystemError } from "./file-error.ts";
 import { ensureFolder, open, rename, renameSync, rm, rmSync, writeFileSync } from "./retrying-files.ts";
-import { isUnsyncable, syncFolderSync } from "./fsync.ts";
+import { sync, syncFolder, syncFolderSync } from "./fsync.ts";
 
 /**
  * The process id in the name of a temporary file that a killed writeAtomically() left behind; undefined for other
@@ -107,14 +106,6 @@ function copyAccess({ mode, uid, gid }: Stats, path: string): void {
 }
 
 /**
- * Makes what was written survive a power cut. Does nothing under Node's permission model (--permission), which forbids
- * fsync.
- */
-export async function sync(file: FileHandle): Promise<void> {
-	if (process.permission === undefined) await file.sync();
-}
-
-/**
  * Reads a file; undefined if it is missing. A file larger than `maxBytes` cannot be one that this program wrote. It is
  * not read, and appears empty, so that the caller handles it like any other damaged file.
  */
@@ -130,15 +121,5 @@ async function ifPresent<T>(action: Promise<T>): Promise<T | undefined> {
 	} catch (error) {
 		if (isSystemError(error) && error.code === "ENOENT") return undefined;
 		throw error;
-	}
-}
-
-/** Makes renames in the folder survive a power cut, on systems that can sync folders. */
-export async function syncFolder(path: string): Promise<void> {
-	try {
-		await using folder = await open(path, "r");
-		await sync(folder);
-	} catch (error) {
-		if (!isUnsyncable(error)) throw error;
 	}
 }

@@ -1,34 +1,42 @@
 // Forces files and folders onto the disk, so that they survive a power cut.
-import * as fs from "node:fs";
+import { closeSync, fsyncSync, openSync } from "node:fs";
+import type { FileHandle } from "node:fs/promises";
+import { open } from "./retrying-files.ts";
 
-export function syncFileSync(path: string): void {
-	const file = fs.openSync(path, "r+");
+/** Does nothing under Node's permission model (--permission), which forbids fsync. */
+export async function sync(file: FileHandle): Promise<void> {
+	if (process.permission === undefined) await file.sync();
+}
+
+export function syncFileSync(path: string, flags = "r+"): void {
+	const file = openSync(path, flags);
 	try {
-		fs.fsyncSync(file);
+		fsyncSync(file);
 	} finally {
-		fs.closeSync(file);
+		closeSync(file);
 	}
 }
 
-/** Makes renames in this folder survive a power cut, on systems that can sync folders. */
-export function syncFolderSync(path: string): void {
-	let folder: number | undefined;
+/** Makes renames in the folder survive a power cut. */
+export async function syncFolder(path: string): Promise<void> {
 	try {
-		folder = fs.openSync(path, "r");
-		fs.fsyncSync(folder);
+		await using folder = await open(path, "r");
+		await sync(folder);
 	} catch (error) {
-		if (!isUnsyncable(error)) throw error;
-	} finally {
-		if (folder !== undefined) fs.closeSync(folder);
+		ignoreIfUnsyncable(error);
 	}
 }
 
-/**
- * Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared folders, on old CIFS
- * mounts, or without read permission.
- */
-export function isUnsyncable(error: unknown): boolean {
-	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test(
-		(error as NodeJS.ErrnoException).code ?? "",
-	);
+export function syncFolderSync(path: string): void {
+	try {
+		syncFileSync(path, "r");
+	} catch (error) {
+		ignoreIfUnsyncable(error);
+	}
+}
+
+/** A folder cannot be synced on Windows, in VirtualBox shared folders, on old CIFS mounts, or if it is unreadable. */
+function ignoreIfUnsyncable(error: unknown): void {
+	const { code = "" } = error as NodeJS.ErrnoException;
+	if (!/^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test(code)) throw error;
 }

@@ -14,7 +14,7 @@
 import { constants } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
-import { sync } from "../../platform/atomic-file.ts";
+import { sync } from "../../platform/fsync.ts";
 import { ensureFolder, open, rm } from "../../platform/retrying-files.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";

@@ -22,7 +22,7 @@ import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";
 import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
-import { sync, syncFolder } from "../../platform/atomic-file.ts";
+import { sync, syncFolder } from "../../platform/fsync.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { freeDiskBytes } from "../../platform/resources.ts";
 import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
