@@ -80,7 +80,7 @@ test.each<[string, () => Promise<Uint8Array>, string]>([
 	["encrypted", encrypted, "encrypted"],
 	["one large file", () => declaring(4e9, WORK), "larger than 1 MB"],
 	["too much code", () => declaring(1e6, numbered(51, ".py")), "limit of 50 MB"],
-	["a large archive", () => declaring(2.1e9, numbered(1, ".zip")), "limit of 2000 MB"],
+	["a large archive", () => declaring(501e6, numbered(1, ".zip")), "limit of 500 MB"],
 	["compressed with bzip2", () => withMethod(12, WORK), "compression method"],
 	["compressed with Deflate64", () => withMethod(9, WORK), "Deflate64; extract it"],
 	["only a link", link, "it is a link"],
