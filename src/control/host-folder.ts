@@ -1,8 +1,8 @@
 // Machines that share a home folder also share the default data folder. A node whose folder there belongs to another
 // machine uses this machine's "host folder", gimps-data/host-NAME, which daemon/shared-home.ts creates.
 //
-// All commands follow one rule: what is in the host folder is used there, and everything else is in gimps-data. That
-// also finds whatever 1.7.0 stored in a host folder. An explicit --data-dir is always taken literally.
+// All commands follow one rule: what is in the host folder is used there, and everything else is in gimps-data.
+// An explicit --data-dir is always taken literally.
 import { existsSync, readdirSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";

@@ -228,8 +228,6 @@ export function readSmallTables(
 function withDetails(rows: readonly Row[], details: readonly StoredPeer[]): StoredPeer[] {
 	const overTcp = rows.flatMap(([address, id, seconds]) => {
 		if (typeof address !== "string" || typeof id !== "number") return [];
-		// Up to release 1.5.0, `last_good_at` held the time of the last write, which is an upper bound for when the peer
-		// was seen.
 		const lastSeenAt = Math.round(1_000 * Number(seconds));
 		const peer = details.find((each) => each.address === address && each.id === id) ?? { address, id };
 		return isCount(lastSeenAt) ? { ...peer, lastSeenAt } : peer;

@@ -48,7 +48,7 @@ export interface StoredPrime {
 	readonly message: unknown;
 	/** Whether this node has tested the prime itself. */
 	readonly isTested: boolean;
-	/** When this node first accepted the prime, in Unix milliseconds. Releases up to 1.9.0 did not store it. */
+	/** When this node first accepted the prime, in Unix milliseconds. Missing if that is unknown. */
 	readonly acceptedAt?: number | undefined;
 }
 
