@@ -1,4 +1,4 @@
-// `npm run bench:checks -- [EXPONENT] [CLONE]`: the processor time of everything in a PRP test that is
+// `npm run benchmark -- checks [EXPONENT] [CLONE]`: the processor time of everything in a PRP test that is
 // not a squaring, as a share of the test, and the peak memory. It does each of these things once, and
 // multiplies by how often a test with a proof of power 10 and a save every half hour does it. CLONE
 // is another built clone to measure, such as that of an earlier version.

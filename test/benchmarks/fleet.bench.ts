@@ -1,4 +1,4 @@
-// `npm run bench:fleet -- JOBS [MINUTES] [PROCESSOR_SECONDS]` runs fleet.ts for that many virtual
+// `npm run benchmark -- fleet JOBS [MINUTES] [PROCESSOR_SECONDS]` runs fleet.ts for that many virtual
 // minutes, or until the processor time is used up. It prints how much of the jobs' time was useful,
 // and what the always-on member needed.
 import { runFleet } from "../simulation/fleet.ts";

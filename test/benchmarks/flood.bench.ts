@@ -1,4 +1,4 @@
-// npm run bench:flood: measures for each kind of flood on 100 links how fast a node answers an
+// npm run benchmark -- flood: measures for each kind of flood on 100 links how fast a node answers an
 // honest peer, how much memory it needs, and how fast its search still is. With -- HAVE LEASE only
 // these kinds are measured. Further options after -- are passed to Node, such as
 // --max-semi-space-size=2.

@@ -1,4 +1,4 @@
-// npm run bench:kernels -- [EXPONENT]: compares the squaring kernels that run on this machine. They take
+// npm run benchmark -- kernels [EXPONENT]: compares the squaring kernels that run on this machine. They take
 // short turns, so that load affects them equally. Prints each one's CPU time relative to the first.
 import { flagsFor, REVECTORIZE_FLAG } from "../../src/engine/host/flags.ts";
 import { cpuSeconds } from "../../src/engine/host/machine.ts";

@@ -1,4 +1,4 @@
-// npm run bench:ledger: measures how long a daemon waits for its database at the start, and how
+// npm run benchmark -- ledger: measures how long a daemon waits for its database at the start, and how
 // much memory that takes.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, statSync } from "node:fs";

@@ -1,4 +1,4 @@
-// `npm run bench:member -- [JOBS...]` measures the memory of a club's always-on member. It needs Linux.
+// `npm run benchmark -- member [JOBS...]` measures the memory of a club's always-on member. It needs Linux.
 //
 // The member is a real process. The jobs are scripted, so that a thousand fit into this process. Each
 // connects with TLS, proves its key, leases a block and delivers its journal. It then announces all

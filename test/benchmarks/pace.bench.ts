@@ -1,4 +1,4 @@
-// npm run bench:pace -- --busy 4: runs the README's three nodes with their defaults, beside that many busy programs.
+// npm run benchmark -- pace --busy 4: runs the README's three nodes with their defaults, beside that many busy programs.
 // Prints when they reach 2^3217 - 1, how long they take to accept each other's primes, and the order of the finds.
 // With --cluster it runs the nodes of `npm start` instead.
 import { spawn } from "node:child_process";

@@ -1,4 +1,4 @@
-// npm run bench:peer [-- CLONE]: the processor time that a node with --workers 0 and without --http
+// npm run benchmark -- peer [CLONE]: the processor time that a node with --workers 0 and without --http
 // needs to listen, when idle, and for each relayed PRIME. CLONE is the built clone of another version,
 // which is measured in turns with this one. It reads the times of all threads from /proc, on Linux.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";

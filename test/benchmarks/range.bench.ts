@@ -1,4 +1,4 @@
-// npm run bench:range -- RIVAL [FROM TO ROUNDS CORE]: compares the CPU time that a node of this clone needs for a range,
+// npm run benchmark -- range RIVAL [FROM TO ROUNDS CORE]: compares the CPU time that a node of this clone needs for a range,
 // with all its processes, and that of a rival. The rival is another built clone, or an mprime, which gets only the
 // exponents that the node had to test. Both run at once on the same core, so the scheduler gives them short turns, and
 // a change of the machine's speed affects both alike. Linux only.
@@ -14,7 +14,7 @@ import { commandFor, lacksBenchmarks } from "./race/programs.ts";
 const [rival = "", from = "36000", to = "40000", rounds = "4", core = "0"] = process.argv.slice(2);
 const isMprime = statSync(rival, { throwIfNoEntry: false })?.isFile() === true;
 if (!isMprime && (rival === "" || !existsSync(join(rival, "dist")))) {
-	process.stderr.write("bench:range: pass the folder of a built clone, or the program mprime, to compare with\n");
+	process.stderr.write("pass the folder of a built clone, or the program mprime, to compare with\n");
 	process.exit(2);
 }
 const run = promisify(execFile);

@@ -1,4 +1,4 @@
-// npm run bench:tab -- [FROM TO [CLONE]]: times one Chromium tab that searches a range for a node without workers.
+// npm run benchmark -- tab [FROM TO [CLONE]]: times one Chromium tab that searches a range for a node without workers.
 // If CLONE is the folder of another built clone, the two take turns, and the last line is our time relative to its.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

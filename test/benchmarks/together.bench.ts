@@ -1,4 +1,4 @@
-// npm run bench:together -- --nodes 1,2,4: measures how long 1, 2 and 4 nodes take to complete a
+// npm run benchmark -- together --nodes 1,2,4: measures how long 1, 2 and 4 nodes take to complete a
 // range, from their start to their end. Each run uses new folders. Prints the time, the processor
 // time, and how many tests were repeated. With --apart it also measures nodes that are not
 // connected, each with the whole range. Their time, divided by their number, is what perfect

@@ -21,7 +21,7 @@ const NOT_FOLLOWED = {
 	backups: "test/helpers/backup-guide.ts runs its commands",
 	docker: "needs a Docker engine: npm run verify:compose",
 	install: "needs a registry; test/end-to-end/install installs from npm's cache",
-	windows: "needs Wine: npm run verify:windows",
+	windows: "needs Wine: npm run verify -- windows",
 };
 
 const missingTool = ["jq", "logrotate"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);

@@ -4,7 +4,7 @@ import { bigIntToBytes } from "../../src/engine/integers/residue-bytes.ts";
 import { reducerFor } from "./reducer.ts";
 
 /**
- * The exponents below 1,000,000 of Mersenne primes. `npm run verify` tests those from 3 to 756,839.
+ * The exponents below 1,000,000 of Mersenne primes. `npm run verify -- engine` tests those from 3 to 756,839.
  */
 export const MERSENNE_EXPONENTS: readonly number[] = [
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1279, 2203, 2281, 3217, 4253, 4423, 9689, 9941, 11213, 19937,

@@ -1,6 +1,6 @@
-// `npm run verify`: a long check of the engine's results, to be run before a release. The regular
+// `npm run verify -- engine`: a long check of the engine's results, to be run before a release. The regular
 // tests cover a small part of it.
-//   npm run verify -- [--all] [--workers N] [--kernel NAME] [--only WORDS]
+//   npm run verify -- engine [--all] [--workers N] [--kernel NAME] [--only WORDS]
 //      --all: also the rows that take minutes each (10,000 squarings above 20 million); --kernel: that kernel alone;
 //      --only: the groups that have these words in their names
 // Prints one line for each group and each failure; the exit code is 1 if anything is wrong.

@@ -1,5 +1,5 @@
 // A few seeds of the test of ordinary events (run-seed.ts). Their events are chosen, so that each kind
-// of trouble occurs in a short run. `npm run verify:events` draws them at random.
+// of trouble occurs in a short run. `npm run verify -- events` draws them at random.
 import { describe, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";

@@ -1,5 +1,5 @@
 // The riskiest of the file operations after a test's last squaring (last-steps.ts).
-// `npm run verify:events -- --last-steps kill` tries all of them.
+// `npm run verify -- events --last-steps kill` tries all of them.
 import { expect, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";

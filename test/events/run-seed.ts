@@ -60,7 +60,7 @@ export async function runSeed(options: SeedOptions): Promise<string> {
 		run.stdout,
 		...faults.filter((fault) => !run.stdout.includes(fault)).map((fault) => `FAULT: ${fault}\n`),
 		`The logs and disks are in ${folder}. To repeat these events:\n`,
-		`npm run verify:events -- --seeds ${seed} --mode ${mode} --events ${String(events)}\n`,
+		`npm run verify -- events --seeds ${seed} --mode ${mode} --events ${String(events)}\n`,
 	].join("");
 }
 

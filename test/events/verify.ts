@@ -1,4 +1,4 @@
-// `npm run verify:events`: runs any number of seeds of the test of ordinary events (run-seed.ts),
+// `npm run verify -- events`: runs any number of seeds of the test of ordinary events (run-seed.ts),
 // a fault at each of the last steps of a test (last-steps.ts), or many daemons on a LAN (lan.ts).
 // The exit code is 0 if all hold, 1 if one does not, and 2 if they cannot run.
 import { spawnSync } from "node:child_process";
@@ -13,7 +13,7 @@ import { EVENT_NAMES } from "./schedule.ts";
 import { MODES } from "./site.ts";
 import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
 
-const USAGE = `usage: npm run verify:events -- [OPTIONS]
+const USAGE = `usage: npm run verify -- events [OPTIONS]
   --seeds 1-30   the seeds, as numbers or ranges with commas
   --at-once 6    how many run at the same time
   --clone DIR    another built clone whose program is tested

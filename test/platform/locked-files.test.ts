@@ -1,5 +1,5 @@
 // Files that another program has locked for a moment, as happens on Windows.
-// `npm run verify:windows` tests this there with real files.
+// `npm run verify -- windows` tests this there with real files.
 import { describe, expect, it } from "vitest";
 import { withRetries, withRetriesSync } from "../../src/platform/locked-files.ts";
 

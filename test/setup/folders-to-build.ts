@@ -3,7 +3,7 @@ import { builtFoldersUsedBy } from "../helpers/import-graph.ts";
 
 /** The live tests in these folders run the program, but open no web page and read no type declarations. */
 const WITHOUT_PAGES =
-	/^test\/(cli|daemon(?!\/http)|engine|gimps|kernels|net|old-data|peer|platform|simulation|storage|teaching\/(judge|grading))\//;
+	/^test\/(cli|docs\/reference|daemon(?!\/http)|engine|gimps|kernels|net|old-data|peer|platform|simulation|storage|teaching\/(judge|grading))\//;
 
 /** The folders of dist/ that these test files need, or null for all of them. */
 export function foldersToBuild(root: string, files: readonly string[]): string[] | null {

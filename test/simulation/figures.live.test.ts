@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 const scripts: Readonly<Record<string, string>> = manifest.scripts;
 
 const statements = ["docs/design/benchmarks.md", "docs/SECURITY.md"].flatMap((page) => {
-	const lines = readFileSync(`${root}${page}`, "utf8").matchAll(/`npm run (simulate\S*) -- ([^`]+)`(.*)/g);
+	const lines = readFileSync(`${root}${page}`, "utf8").matchAll(/`npm run (simulate|benchmark(?= -- crowd)) -- ([^`]+)`(.*)/g);
 	return [...lines].map(([, script = "", args = "", text = ""]) => ({ script, args, text }));
 });
 
@@ -40,8 +40,8 @@ function figuresOf(command: string, output: string): number[] {
 const sample = statements.filter(({ args }) => isFullSweep || args.includes("--colluders"));
 
 test.for(sample)("$script $args", async ({ script, args, text }) => {
-	const [file] = /\S+$/.exec(scripts[script]!)!;
-	const { stdout } = await promisify(execFile)(process.execPath, [file, ...args.split(" ")], { cwd: root });
+	const command = scripts[script]!.slice(scripts[script]!.indexOf(" test/") + 1).split(" ");
+	const { stdout } = await promisify(execFile)(process.execPath, [...command, ...args.split(" ")], { cwd: root });
 	const figures = figuresOf(`${script} ${args}`, stdout);
 	const bounds = [...text.matchAll(/at (least|most) (\d+(?:\.\d+)?)/gi)];
 	expect(bounds).toHaveLength(figures.length);

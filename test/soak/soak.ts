@@ -1,4 +1,4 @@
-// `npm run soak -- --minutes N`: runs daemons that search together, some of which are killed and
+// `npm run verify -- soak --minutes N`: runs daemons that search together, some of which are killed and
 // restarted all the time, with peers that send floods and false claims. The resources of the others
 // are measured every few seconds after a warm-up, and may grow by at most 5 % besides what new
 // results need. Prints a table. The exit code is 1 if a value grew too much, if a node ended, or if

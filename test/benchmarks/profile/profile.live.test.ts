@@ -1,4 +1,4 @@
-// `npm run profile`, as a contributor runs it.
+// `npm run benchmark -- profile`, as a contributor runs it.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";

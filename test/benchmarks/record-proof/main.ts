@@ -1,4 +1,4 @@
-// `npm run bench:proof` rehearses the end of a record test with made-up residues: the engine builds
+// `npm run benchmark -- proof` rehearses the end of a record test with made-up residues: the engine builds
 // the proof, one node sends it to another, and that one checks and refuses it. It needs Linux.
 //
 //   --exponent P, --power N   default: 160000103 and 9, which take 11 GB of disk and about an hour

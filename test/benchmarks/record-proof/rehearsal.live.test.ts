@@ -1,4 +1,4 @@
-// Keeps `npm run bench:proof` working, with a small exponent.
+// Keeps `npm run benchmark -- proof` working, with a small exponent.
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { HAS_PROC } from "../../helpers/process-tree.ts";

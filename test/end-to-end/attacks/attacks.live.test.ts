@@ -110,7 +110,7 @@ const offend = (left) => {
 };
 offend(3);`;
 
-/** `npm run bench:flood` measures all kinds of floods. */
+/** `npm run benchmark -- flood` measures all kinds of floods. */
 const FLOODS = ["PING", "junk", "HAVE"] as const;
 /**
  * The limit for the 90th percentile of the response times. The goal is 250 ms; the rest is for a

@@ -1,5 +1,5 @@
 // Runs the job script for Slurm with the real program, without Slurm: the test sets a job's variables,
-// sends its signals, and stands in for scontrol. `npm run verify:slurm` uses the real scheduler.
+// sends its signals, and stands in for scontrol. `npm run verify -- slurm` uses the real scheduler.
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";

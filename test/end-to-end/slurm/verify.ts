@@ -1,4 +1,4 @@
-// `npm run verify:slurm` follows docs/hunting/slurm.md on a real Slurm (cluster.ts), as an ordinary user:
+// `npm run verify -- slurm` follows docs/hunting/slurm.md on a real Slurm (cluster.ts), as an ordinary user:
 // four jobs on three hosts with a small --proof-disk, a pause across a time limit, a cancelled job whose
 // test is taken over, a hung host, a killed host and a preemption. Each fault comes when the one before
 // it is over, so a busy machine only makes it slower. It needs root and Debian's Slurm, and takes about

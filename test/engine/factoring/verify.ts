@@ -1,9 +1,9 @@
-// `npm run verify:factors`: checks that each kernel for trial factoring finds exactly the factors
+// `npm run verify -- factors`: checks that each kernel for trial factoring finds exactly the factors
 // that another program listed near 2^1,200,000. Each must also recognize 20,000 odd numbers of up
 // to 85 bits as factors of some 2^p - 1, but not of 2^(p-1) - 1. Finally, both stages of P-1 must
 // find the known factors of 200 numbers near 2^1,200,000 with the smallest sufficient bounds.
 // Prints each miss and a summary; the exit code is 1 if anything was missed. It takes about five
-// minutes on two cores. Usage: npm run verify:factors [-- COUNT], where COUNT replaces the 200.
+// minutes on two cores. Usage: npm run verify -- factors [COUNT], where COUNT replaces the 200.
 import { availableParallelism } from "node:os";
 import { seeded } from "../reference.ts";
 import { FactorKernel, type FactorTest } from "../../../src/engine/factoring/factor-kernel.ts";

@@ -1,11 +1,11 @@
-// `npm run verify:faults`: flips one bit in each of many runs of the engine, at a random moment and in
+// `npm run verify -- faults`: flips one bit in each of many runs of the engine, at a random moment and in
 // a random piece of its state, in memory or on disk. A run must end with the right result, or with
 // none and a message.
-//   npm run verify:faults -- [--runs N] [--group PRP|LL|P-1] [--seed FIRST] [--verbose]
+//   npm run verify -- faults [--runs N] [--group PRP|LL|P-1] [--seed FIRST] [--verbose]
 // Prints a line of JSON for each wrong result, and one with the totals. The exit code is 1 if a
 // result of the group PRP is wrong, or any after a fault in a table; docs/design/engine.md says which
 // other faults can be missed.
-//   npm run verify:faults -- --aimed [--without PROTECTION]
+//   npm run verify -- faults --aimed [--without PROTECTION]
 // Runs the faults of protections.ts instead, and prints a line for each protection.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// `npm run verify:protections`: removes each protection of protections.ts in turn, and runs the faults
+// `npm run verify -- protections`: removes each protection of protections.ts in turn, and runs the faults
 // that the regular tests aim at it. The exit code is 1 if they pass without one.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

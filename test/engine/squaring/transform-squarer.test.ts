@@ -33,7 +33,7 @@ const { interim }: { readonly interim: readonly Row[] } = JSON.parse(
 	readFileSync(new URL("../vectors/residues.json", import.meta.url), "utf8"),
 );
 
-/** Limits exponent * iterations. `npm run verify` checks longer rows. */
+/** Limits exponent * iterations. `npm run verify -- engine` checks longer rows. */
 const MAX_WORK = 1e9;
 const rows = interim.filter(({ exponent, iterations }) => exponent * iterations <= MAX_WORK);
 

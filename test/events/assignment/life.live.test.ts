@@ -1,4 +1,4 @@
-// Short lives of a student (seed-main.ts). `npm run verify:events -- --mode assignment` draws the events at random.
+// Short lives of a student (seed-main.ts). `npm run verify -- events --mode assignment` draws the events at random.
 import { test } from "vitest";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { assignmentSkipReason, runSeed } from "../run-seed.ts";
