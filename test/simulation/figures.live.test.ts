@@ -12,7 +12,9 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 const scripts: Readonly<Record<string, string>> = manifest.scripts;
 
 const statements = ["docs/design/benchmarks.md", "docs/SECURITY.md"].flatMap((page) => {
-	const lines = readFileSync(`${root}${page}`, "utf8").matchAll(/`npm run (simulate|benchmark(?= -- crowd)) -- ([^`]+)`(.*)/g);
+	const lines = readFileSync(`${root}${page}`, "utf8").matchAll(
+		/`npm run (simulate|benchmark(?= -- crowd)) -- ([^`]+)`(.*)/g,
+	);
 	return [...lines].map(([, script = "", args = "", text = ""]) => ({ script, args, text }));
 });
 
