@@ -5,7 +5,7 @@ import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 import { type Batch, batchText } from "../../../src/search/batch.ts";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
-import { base64Length, type Head, leaseText, type SignedLease } from "../../../src/search/payloads.ts";
+import { base64Length, headOf, type Head, leaseText, type SignedLease } from "../../../src/search/payloads.ts";
 import type { JournalRecord } from "../../../src/search/record.ts";
 import { prpResidueOf, residueOf } from "../../simulation/residues.ts";
 import { hashOf, keyOf, signature } from "../../simulation/simulated-crypto.ts";
@@ -64,6 +64,12 @@ export class Peer {
 	have(have: object = {}): void {
 		this.isPartner = true;
 		this.send("HAVE", { heads: [], forks: [], version: 2, ...have });
+	}
+
+	/** Reports that it has stored all of the node's journal. */
+	confirmJournal(): void {
+		const last = this.#node.database.batchesOf(this.#node.key).at(-1)!;
+		this.have({ heads: [headOf(last.key, last.seq, hashOf(batchText(last)))] });
 	}
 
 	proveKey(key = keyOf(`peer ${this.id}`), binding = ""): void {
