@@ -14,8 +14,6 @@ x-node: &node
     GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
     # After `gimps-node leave` a node stays idle. If it exited, Docker would restart it, and it would search again.
     GIMPS_NODE_STAY_AFTER_LEAVE: "true"
-    # Set this variable to pino for pino-pretty and pino's transports.
-    GIMPS_NODE_LOG_FORMAT: ${GIMPS_NODE_LOG_FORMAT:-json}
     # If this variable is set, in the shell or in .env, the page asks for it as its password.
     GIMPS_NODE_HTTP_PASSWORD:
   restart: unless-stopped

@@ -3,6 +3,7 @@
 import { dropOldest } from "../common/drop-oldest.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
+import { MAX_LOGGED_PEERS } from "../protocol/base/limits.ts";
 import type { Prime } from "../protocol/base/messages.ts";
 import type { NodeOutput } from "../protocol/events.ts";
 import type { ProtocolStatus } from "../protocol/status.ts";
@@ -66,7 +67,6 @@ const MAX_REMEMBERED_PRIMES = 256;
  */
 const FIRST_SUMMARY_INTERVAL_MS = 15_000;
 const MAX_SUMMARY_INTERVAL_MS = 600_000;
-const MAX_LISTED_PEERS = 16;
 
 export class GossipLog {
 	readonly #dependencies: Dependencies;
@@ -180,7 +180,7 @@ export class GossipLog {
 			exponent: largest.exponent,
 			finder: largest.exponent === 2 ? null : largest.finder,
 			peer_count: ids.length,
-			peers: ids.slice(0, MAX_LISTED_PEERS),
+			peers: ids.slice(0, MAX_LOGGED_PEERS),
 			...this.#counts,
 		} satisfies GossipEvents["summary"]);
 		clock.after(nextInMs, () => this.#summarize(Math.min(2 * nextInMs, MAX_SUMMARY_INTERVAL_MS)));

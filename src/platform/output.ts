@@ -35,7 +35,7 @@ export function protectOutput(): void {
 	for (const stream of process.platform === "win32" ? [] : [stdout, stderr]) {
 		if (isFile(stream)) continue;
 		// Share one queue if stdout and stderr go to the same place. Two queues would mix up the order of the lines.
-		const shared = identityOf(stream) === identityOf(stdout) ? queues.get(stdout) : undefined;
+		const shared = isStderrInStdout() ? queues.get(stdout) : undefined;
 		queues.set(stream, shared ?? new WriteQueue(stream));
 	}
 
@@ -59,6 +59,11 @@ export function protectOutput(): void {
 export function ignoreOutputErrors(events?: LossEvents): void {
 	process.stdout.off("error", exitOnOutputError);
 	makeExpendable(process.stdout, events);
+}
+
+/** Whether stderr goes to the same file, pipe or terminal as stdout. */
+export function isStderrInStdout(): boolean {
+	return identityOf(process.stderr) === identityOf(process.stdout);
 }
 
 /** Whether earlier output is still queued. A continuously redrawn display should then skip a frame. */

@@ -36,7 +36,7 @@ const folder = bed.folder();
 const nodes: DaemonProcess[] = commands.map((command) =>
 	bed.run([...command.split(" "), "--data-dir", folder], { env: { GIMPS_NODE_NICE: undefined }, tied: false }),
 );
-const secondsAt = ({ time }: LogLine): number => (Date.parse(time) - startedAt) / 1_000;
+const secondsAt = ({ time }: LogLine): number => (time - startedAt) / 1_000;
 const linesOf = (wanted: string): LogLine[] =>
 	nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === wanted)).sort((a, b) => secondsAt(a) - secondsAt(b));
 const findOf = (exponent: unknown): LogLine | undefined =>

@@ -83,10 +83,8 @@ async function runNodes(count: number, { isApart = false } = {}): Promise<Outcom
 			if (code !== 0) throw new Error(`node ${first + index}: ${nodes[index]?.stderr}`);
 		}
 
-		const times = nodes.flatMap(({ log }) =>
-			log.filter(({ msg }) => msg === "range settled").map(({ time }) => Date.parse(time)),
-		);
-		const begun = Math.min(...nodes.map(({ log }) => Date.parse(log[0]?.time ?? "")));
+		const times = nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "range settled").map(({ time }) => time));
+		const begun = Math.min(...nodes.map(({ log }) => log[0]?.time ?? Number.NaN));
 		const folders = nodes.map((_, index) => join(folder, `node-${first + index}`));
 		return { seconds, settledSeconds: (Math.max(...times) - begun) / 1_000, ...recorded(folders) };
 	} finally {

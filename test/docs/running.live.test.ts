@@ -82,13 +82,16 @@ describe("the commands of", skipFor(skipReason), () => {
 		const { text, folder, find, start, run } = await openGuide("monitoring");
 		const log = () => readFileSync(join(folder, "5001.log"), "utf8");
 		const sendJunk = () => run("echo junk > /dev/tcp/127.0.0.1/5001");
-		start(`GIMPS_NODE_WORKERS=0 ${find("gimps-node --port")}`);
+		start(`GIMPS_NODE_WORKERS=0 GIMPS_NODE_STALE_AFTER=6 ${find("gimps-node --port")}`);
 		await expect.poll(log).toContain("listening");
-		start("gimps-node --port 5002 --peers 5001 --to 13 --generate-every 1");
+		start("gimps-node --port 5002 --peers 5001 --to 13 --generate-every 1 --ping-every 1");
 		await expect.poll(() => run(find("jq -sc")), SLOWLY).toContain('{"node":5001,"originator":5002,"forwarder":5002');
 
-		await run(`${find("gimps-node --port")} 2>&1 || true`);
-		expect(await run(find("fromjson"))).toMatch(/"listening"[^]*^\{"msg":"gimps-node: .* is in use/m);
+		await run(`${find("gimps-node --port")} || true`);
+		expect(await run(find("cannot run"))).toMatch(/^the data folder .* is in use/);
+		await run("kill -9 $(cut -d ' ' -f 1 gimps-data/node-5002/lock.pid)");
+		await expect.poll(() => run(find("no peers")), SLOWLY).toMatch(/^\d{4}-\d\d-\d\dT/);
+		expect(await run(find("silent_seconds"))).toMatch(/"link closed","reason":"\w[^]*"peer evicted"/);
 
 		const warnings = start(find("pino-pretty"));
 		await expect.poll(() => sendJunk().then(warnings.output), SLOWLY).toContain("not-json");

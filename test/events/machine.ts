@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { attempt } from "../../src/common/attempt.ts";
 import type { NodeState } from "../../src/status/node-state.ts";
-import { QUICK_START, DaemonProcess, type LogLine } from "../helpers/daemon-process.ts";
+import { QUICK_START, DaemonProcess, type LogLine, parseLogLine } from "../helpers/daemon-process.ts";
 import { descendants } from "../helpers/process-tree.ts";
 import { FAKETIME } from "../helpers/shared-disk.ts";
 import type { Site } from "./site.ts";
@@ -197,11 +197,11 @@ export class Machine {
 	}
 
 	get log(): LogLine[] {
-		return jsonLines(this.output);
+		return jsonLines(this.output, parseLogLine);
 	}
 
 	get logOfThisRun(): LogLine[] {
-		return jsonLines(this.output.slice(this.#earlierOutput));
+		return jsonLines(this.output.slice(this.#earlierOutput), parseLogLine);
 	}
 
 	hasLogged(msg: string): boolean {
@@ -240,6 +240,6 @@ export function shell(script: string): void {
 }
 
 /** Skips the lines that are not JSON objects. */
-export function jsonLines<Line>(text: string): Line[] {
-	return text.split("\n").flatMap((line) => (/^\{.*\}$/.test(line) ? [JSON.parse(line) as Line] : []));
+export function jsonLines<Line>(text: string, parse: (line: string) => Line = JSON.parse): Line[] {
+	return text.split("\n").flatMap((line) => (/^\{.*\}$/.test(line) ? [parse(line)] : []));
 }

@@ -3,6 +3,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
+import pino from "pino";
 import type { NodeState } from "../../src/status/node-state.ts";
 import { TIMEOUT_MS, until } from "./until.ts";
 
@@ -34,12 +35,25 @@ export function idleClusterArgs(basePort: number, folder: string): string[] {
 	return [...`cluster --nodes 2 --base-port ${basePort} --http 0 --workers 0`.split(" "), "--data-dir", folder];
 }
 
+/** A line of the log, as parseLogLine() returns it. */
 export interface LogLine {
-	readonly level: string;
-	readonly time: string;
+	readonly level: "trace" | "debug" | "info" | "warn" | "error" | "fatal";
+	/** In Unix milliseconds. */
+	readonly time: number;
 	readonly node: number;
 	readonly msg: string;
 	readonly [field: string]: unknown;
+}
+
+/**
+ * Parses a line in either JSON format, so that a check of its level or time works with both. Throws if it has no level
+ * of pino's, because a search for errors would then find nothing.
+ */
+export function parseLogLine(text: string): LogLine {
+	const line = JSON.parse(text);
+	const level = pino.levels.labels[line.level] ?? line.level;
+	if (!(level in pino.levels.values)) throw new Error(`this line has no level: ${text}`);
+	return { ...line, level, time: new Date(line.time).getTime() };
 }
 
 export interface Ended {
@@ -113,7 +127,7 @@ export class DaemonProcess {
 		const text = this.stdout.slice(this.#parsed.length);
 		const lines = text.split("\n");
 		const length = this.stdout.length - lines.pop()!.length;
-		this.#parsed = { length, log: this.#parsed.log.concat(lines.map((line): LogLine => JSON.parse(line))) };
+		this.#parsed = { length, log: this.#parsed.log.concat(lines.map(parseLogLine)) };
 		return [...this.#parsed.log];
 	}
 

@@ -36,7 +36,7 @@ export async function formats(): Promise<string[]> {
 		await run("work --exit-when-done --nice 0 --user ada --computer lab7 --proof-power 2 --dir", folder);
 
 		// A busy machine factors deeper, so one composite number might leave no test.
-		const search = "--from 9680 --to 9735 --prove-above 0 --exit-when-done --nice 0";
+		const search = "--log-format json --from 9680 --to 9735 --prove-above 0 --exit-when-done --nice 0";
 		const log = await run(`--port ${await freePorts()} ${search} --data-dir`, folder);
 		await run("results --user ada --from 9680 --data-dir", folder, "--export", join(folder, "export"));
 

@@ -162,7 +162,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	};
 
 	// The JSON format turns off the full-screen terminal view, which would hide the students' join command.
-	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
+	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "pino" }, {});
 
 	// Raise --max-links, because every student's node may dial a built-in node. Built-in nodes dial few nodes themselves,
 	// so that the students carry the traffic.

@@ -4,7 +4,7 @@ import { NODE_ID_FIELDS } from "../../daemon/logging/log-names.ts";
 import { parseRecord } from "./log-sentences.ts";
 
 /** The fields with the name that goes with a node's port. The cluster knows the node by its id alone. */
-const NAME_FIELD = /^name$|_labels?$|_name$/;
+const NAME_FIELD = /_labels?$|_name$/;
 
 export interface ProgramIds {
 	/** Returns the id of the node whose program listens on this port; undefined if there is none. */

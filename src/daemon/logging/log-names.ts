@@ -56,7 +56,7 @@ export function labelFields({ labels, nodeId }: EventBus, fields: object): Recor
 		if (Array.isArray(value)) {
 			const all = value.map((id: number) => labels.ofId(id));
 			if (all.join() !== value.join()) added[`${field}_labels`] = all;
-		} else if (typeof value === "number" && field !== "peers") {
+		} else if (typeof value === "number") {
 			const label = labels.ofId(value);
 			if (label !== String(value)) added[`${field}_label`] = label;
 		}

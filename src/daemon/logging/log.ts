@@ -1,6 +1,6 @@
 // The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal. Levels: debug for
 // details such as single messages, info for changes of the node's state, warn for violations by peers and what the
-// operator should know, error for failures of this node, and fatal for a crash.
+// operator should know, error for failures of this node, and fatal for a crash or a failed start.
 import pino from "pino";
 import { ignoreOutputErrors } from "../../platform/output.ts";
 import type { EventBus } from "./events.ts";
@@ -8,8 +8,8 @@ import { logEvents } from "./event-log.ts";
 
 interface LogOptions {
 	readonly level: string;
-	/** Whether the level and the time are numbers, along with `pid` and `hostname`, as pino's tools expect. */
-	readonly hasPinoFields: boolean;
+	/** Whether the level is a name and the time is ISO 8601, without `pid` and `hostname` (--log-format json). */
+	readonly hasLevelNames: boolean;
 	/** Shows a JSON line, which it gets without the line break, as text. By default the JSON goes to stdout. */
 	readonly show?: ((line: string) => void) | undefined;
 }
@@ -20,12 +20,12 @@ const READABLE_FIELDS: pino.LoggerOptions = {
 	formatters: { level: (label) => ({ level: label }) },
 };
 
-export function openLog(events: EventBus, { level, hasPinoFields, show }: LogOptions) {
+export function openLog(events: EventBus, { level, hasLevelNames, show }: LogOptions) {
 	let linesLost = 0;
 	ignoreOutputErrors({ onLost: () => linesLost++, onRecovered: (lines) => events.emit("log-lost", { lines }) });
 
 	const logger = pino(
-		{ level, ...(hasPinoFields ? {} : READABLE_FIELDS) },
+		{ level, ...(hasLevelNames ? READABLE_FIELDS : {}) },
 		{ write: (line) => (show === undefined ? process.stdout.write(line) : show(line.trimEnd())) },
 	);
 	// Log crashes too: Node prints the error to stderr and exits, but often only stdout is kept.

@@ -11,6 +11,7 @@ import { computerName, isBridgedContainer } from "./lan.ts";
 import type { Emit, NodeEvents } from "../logging/events.ts";
 import { NameExchange } from "./name-exchange.ts";
 import { Clones } from "./clones.ts";
+import type { Isolation } from "./isolation.ts";
 import { Labels, type Self } from "./labels.ts";
 import { UnstableLinks } from "./unstable-links.ts";
 
@@ -18,6 +19,7 @@ interface Dependencies {
 	readonly self: Self;
 	readonly core: Core;
 	readonly database: NodeDatabase;
+	readonly isolation: Isolation;
 	readonly emit: Emit;
 	readonly now: () => number;
 }
@@ -32,7 +34,8 @@ export interface PeerObservers {
 	readonly observeAndEmit: Emit;
 }
 
-export function createObservers(config: NodeConfig, { self, core, database, emit, now }: Dependencies): PeerObservers {
+export function createObservers(config: NodeConfig, dependencies: Dependencies): PeerObservers {
+	const { self, core, database, isolation, emit, now } = dependencies;
 	const signedNameOf = (key: string): string => database.summaries.get(key)?.name ?? "";
 	const labels = new Labels(self, { keyOf: (id) => core.peerKeys.get(id), signedNameOf });
 	if (config.lan) {
@@ -67,6 +70,7 @@ export function createObservers(config: NodeConfig, { self, core, database, emit
 			advertised.onChanged(address);
 			if (config.lan) labels.setAddress(self.id, address);
 		}
+		isolation.observe(name, fields);
 		emit(name, fields);
 	};
 

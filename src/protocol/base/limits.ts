@@ -51,3 +51,5 @@ export const MAX_INDIRECT_PEERS = MAX_PEERS - 128;
  * announcement takes seconds to spread.
  */
 export const FOUND_TOGETHER_MS = 30_000;
+/** How many ids the field `peers` of a log line lists. */
+export const MAX_LOGGED_PEERS = 16;

@@ -47,7 +47,7 @@ test("a member hunts with a mailed invitation to a DHT, and the founder sees who
 	const testers = async (node: RunningNode) => (await membersOf(node)).filter(({ tests }) => tests > 0);
 	await expect.poll(() => readFileSync(alert, "utf8")).toBe("9689\n");
 	await expect.poll(() => testers(founder)).toMatchObject([{ name: "Sophie", is_connected: true }]);
-	expect(member.log.map(({ msg }) => msg).join()).not.toMatch(/new prime|range apart/);
+	expect(member.log.map(({ msg }) => msg).join()).not.toMatch(/new prime|range far from peers/);
 	await Promise.all([member.end("SIGTERM"), founder.end("SIGTERM")]);
 	const restarted = await bed.node(founding);
 	await expect.poll(() => testers(restarted)).toMatchObject([{ name: "Sophie", is_connected: false }]);

@@ -25,7 +25,7 @@ it("status PORT shows the node that listens for peers there, and sends it no HTT
 	};
 	for (const { port } of nodes) expect(await portsShown(port)).toEqual([port]);
 	expect(await portsShown(http)).toEqual([nodes[0].port]);
-	expect(nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "fault"))).toEqual([]);
+	expect(nodes.flatMap(({ log }) => log.filter(({ msg }) => msg === "protocol violation"))).toEqual([]);
 });
 
 it("--node takes a port or an id in every command, and a wrong one is answered with the folder's nodes", async () => {

@@ -32,7 +32,6 @@ function linesOf(records: readonly object[]): string[] {
 		else log.add(JSON.stringify({ level: "info", time: "2026-11-25T12:00:00Z", node: 5001, ...record }));
 	}
 
-	log.close("by SIGHUP");
 	const lines = output.split("\n").slice(1, -1);
 	expect(lines.filter((line) => line.length > 100)).toEqual([]);
 
@@ -66,7 +65,11 @@ it.for<[string, object[], string[]]>([
 		],
 		["received 2^11 - 1 from 5002 with ttl 2", "refuted 5002: 2^11 - 1 is not prime"],
 	],
-	["a stop right after a find", [found, { msg: "node stopped" }], ["found 2^7 - 1", "stopped by SIGHUP"]],
+	[
+		"a stop right after a find",
+		[found, { msg: "node stopped", reason: "SIGHUP" }],
+		["found 2^7 - 1", "stopped by SIGHUP"],
+	],
 	[
 		"greetings",
 		[greeting, { ...greeting, originator: 5003 }, { ...greeting, originator: 5004 }, PAUSE],

@@ -21,19 +21,31 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 	["prime found", { exponent: 13, msg_id: 7, ttl: 2 }, "found 2^13 - 1"],
 	["largest prime", { exponent: 13, originator: 5002, forwarder: 5003 }, "learned of 2^13 - 1, found by 5002"],
 	["peer evicted", { peer: 5003, silent_seconds: 10.4 }, "evicted 5003: silent for 10 s"],
-	["fault", { peer: null, address: "10.0.0.1:7", code: "not-json" }, "received invalid data from 10.0.0.1:7: not-json"],
 	[
-		"fault",
+		"protocol violation",
+		{ peer: null, address: "10.0.0.1:7", code: "not-json" },
+		"received invalid data from 10.0.0.1:7: not-json",
+	],
+	[
+		"protocol violation",
 		{ peer: 7, code: "not-json", hint: "it speaks HTTP" },
 		"received invalid data from 7: not-json (it speaks HTTP)",
 	],
 	[
-		"fault",
+		"protocol violation",
 		{ peer: 7, code: "bad-field", field: "msg_id", hint: "why" },
 		"received invalid data from 7: bad-field msg_id (why)",
 	],
-	["fault", { peer: 7, code: "false-claim", exponent: 15 }, "received invalid data from 7: false-claim 15"],
-	["fault", { peer: 7, code: "wrong-forwarder", forwarder: 8 }, "received invalid data from 7: wrong-forwarder 8"],
+	[
+		"protocol violation",
+		{ peer: 7, code: "false-claim", exponent: 15 },
+		"received invalid data from 7: false-claim 15",
+	],
+	[
+		"protocol violation",
+		{ peer: 7, code: "wrong-forwarder", forwarder: 8 },
+		"received invalid data from 7: wrong-forwarder 8",
+	],
 	["prime found", { exponent: 13, gap_below: 17 }, "found 2^13 - 1; it fills a gap below 2^17 - 1"],
 	["link closed", { peer: 7, reason: "closed" }, "lost its connection to 7: closed"],
 	[

@@ -32,8 +32,16 @@ it("the reference has every log line, with its fields", async () => {
 	};
 	await expectPage("logs", [
 		"# Log lines",
-		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields under the event name.",
-		"A bug terminates the process with a `crashed` line at level `fatal`. Its `err.stack` field contains the stack trace.",
+		"Every line of [the JSON log](../running/monitoring.md) has pino's `level`, `time`, `pid`, `hostname` and `msg`, and a node's lines have its id as `node`. Each field has one type. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields under the event name.",
+		"If stderr goes to the same file as the log, whatever is printed there becomes the field `text` of a `stderr` line.",
+		"## fatal: the process exits",
+		table(
+			["msg", "fields", "meaning"],
+			[
+				["`cannot run`", "`reason`", "the node or the cluster could not start, or had to stop"],
+				["`crashed`", "`err`", "a bug; `err.stack` has the stack trace"],
+			],
+		),
 		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
 			`## ${level}: ${meaning}`,
 			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
@@ -41,7 +49,7 @@ it("the reference has every log line, with its fields", async () => {
 	]);
 });
 
-it("no log field except `peers` has two types", () => {
+it("no log field has two types, or a name that pino uses", () => {
 	const typesByField = new Map<string, Set<string>>();
 	for (const [path, declaration] of Object.entries(declarations())) {
 		const field = /^events\.[\w-]+(?:<[\w-]+>)?\.(.+)$/.exec(path)?.[1];
@@ -53,5 +61,9 @@ it("no log field except `peers` has two types", () => {
 			.map((type) => type.replace(/^".*"$/, "string").replace(/^(true|false)$/, "boolean"));
 		typesByField.set(field, new Set([...(typesByField.get(field) ?? []), ...types]));
 	}
-	expect([...typesByField].filter(([, types]) => types.size > 1).map(([field]) => field)).toEqual(["peers"]);
+	expect([...typesByField].filter(([, types]) => types.size > 1).map(([field]) => field)).toEqual([]);
+
+	const reserved = ["level", "time", "pid", "hostname", "name", "msg", "v", "node"];
+	expect(reserved.filter((field) => typesByField.has(field))).toEqual([]);
+	expect(typesByField.get("peers")).toEqual(new Set(["array"]));
 });

@@ -51,8 +51,7 @@ describe("a node", () => {
 		expect(await node.end(signal)).toEqual({ code: 0, signal: null });
 		expect(node.stdout.endsWith("\n")).toBe(true);
 
-		const time = expect.stringMatching(/^\d{4}-\d\d-\d\dT[\d:.]+Z$/);
-		expect(node.log.at(-1)).toMatchObject({ level: "info", time, node: expect.any(Number), msg: "node stopped" });
+		expect(node.log.at(-1)).toMatchObject({ level: "info", node: expect.any(Number), msg: "node stopped" });
 		expect(node.stderr).toBe("");
 
 		await until("its peer's connection is closed", () => peer.isClosed);
@@ -115,7 +114,7 @@ describe("a node", () => {
 
 			// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
 			// because a busy machine may stretch the others.
-			const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => Date.parse(time));
+			const foundAt = node.log.filter(({ msg }) => msg === "prime found").map(({ time }) => time);
 			expect(Math.min(...foundAt.slice(1).map((time, index) => time - foundAt[index]!))).toBeLessThan(5_000);
 			expect(node.log.filter(({ msg }) => msg === "range settled")).toHaveLength(1);
 		},

@@ -151,9 +151,9 @@ test("a node writes coloured lines, or JSON with --log-format json", async ({ sk
 });
 
 test.for([
-	[[], "stopped at the end of its range"],
-	[["--log-format", "pretty"], " ended\r"],
-	[["--log-level", "debug"], " ended\r"],
+	[[], "stopped: range finished"],
+	[["--log-format", "pretty"], " ended: range finished\r"],
+	[["--log-level", "debug"], " ended: range finished\r"],
 ] as const)("with the options %j, a node's log ends with %j", async ([options, ending], { skip }) => {
 	skip(!hasScript, "needs `script` from util-linux");
 	const search = ["--from=5003", "--to=5003", "--nice=0", "--exit-when-done", "--data-dir", bed.folder()];

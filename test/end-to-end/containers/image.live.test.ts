@@ -57,9 +57,9 @@ test("a member keeps its id and name in a new container", skipFor(labSkipReason(
 			CLI,
 		] as const;
 		const member = bed.run(["join", "club.txt", "--workers", "0", "--port", String(port)], { cwd, program });
-		const { node, name } = await member.logged("listening");
+		const { node, node_name: name } = await member.logged("listening");
 		await member.end("SIGTERM");
-		return { node, name };
+		return { node, node_name: name };
 	};
 
 	expect(await identityOn("0123456789ab")).toEqual(await identityOn("ba9876543210"));

@@ -68,14 +68,14 @@ test("its pods meet, pass their probes, share a range, keep their keys, and do n
 		expect(started.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
 
-	const { key, name } = await pods[1].logged("listening");
+	const { key, node_name: name } = await pods[1].logged("listening");
 	expect(name).toBe(names[1]);
 	await bed.run(["leave", "--data-dir", join(folder, `data-${names[1]}`)]).ended;
 	await pods[1].logged("node left");
 	process.kill(descendants(pods[1].pid)[0]!, "SIGTERM");
 	expect((await pods[1].ended).code).toBe(0);
 	const restarted = await start(1);
-	await restarted.logged("listening", { key, name });
+	await restarted.logged("listening", { key, node_name: name });
 	await restarted.logged("node left");
 });
 

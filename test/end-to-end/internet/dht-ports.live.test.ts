@@ -66,7 +66,7 @@ test.concurrent(
 		await run("dht").printed("DHT bootstrap node on");
 
 		const node = run("--join lab --dht-bootstrap 127.0.0.1:49737 --workers 0 --data-dir data");
-		await node.logged("table unreachable");
+		await node.logged("DHT unreachable");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 		expect(node.stderr).toBe("");
 	},

@@ -144,8 +144,8 @@ test.concurrent(
 		});
 
 		expect(await attacker.send(line, (await open.state()).key)).toBe("");
-		await open.logged("fault", { code: "wrong-forwarder", forwarder: 7_000 });
-		expect(open.log.filter(({ msg }) => msg === "fault")).toHaveLength(1);
+		await open.logged("protocol violation", { code: "wrong-forwarder", forwarder: 7_000 });
+		expect(open.log.filter(({ msg }) => msg === "protocol violation")).toHaveLength(1);
 		expect(await open.peers()).toEqual([]);
 		await attacker.close();
 		expect((await lonely.logged("nobody found"))["hint"]).toContain("the same network key");
@@ -162,7 +162,7 @@ test.concurrent(
 		const firstWarning = await until("it warns", async () => (await node.state()).hunt!.warnings[0]);
 		expect(firstWarning).toContain("the DHT is not responding");
 
-		await node.logged("table unreachable", { join: "lab" });
+		await node.logged("DHT unreachable", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([firstWarning]);
 
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });

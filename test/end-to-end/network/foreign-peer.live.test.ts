@@ -53,7 +53,7 @@ describe("a foreign peer", () => {
 
 	test("that sends a prime in place of its exponent gets a hint", async () => {
 		(await bed.peer(node, 40_077)).send("PRIME", { data: 8_191 });
-		expect((await node.logged("fault", { code: "false-claim" }))["hint"]).toBe(
+		expect((await node.logged("protocol violation", { code: "false-claim" }))["hint"]).toBe(
 			"data is the exponent, not the prime itself: send 13 for 8191",
 		);
 	});
@@ -64,10 +64,10 @@ describe("a foreign peer", () => {
 			JSON.stringify({ msg_type: "PING", msg_id: 1, msg_forwarder: A, msg_originator: A, ttl: 0, data: null }),
 		);
 		http.write("POST /receive HTTP/1.1\r\n\r\n{}");
-		expect((await node.logged("fault", { code: "not-json" }))["hint"]).toMatch(/HTTP.*TCP/);
+		expect((await node.logged("protocol violation", { code: "not-json" }))["hint"]).toMatch(/HTTP.*TCP/);
 
 		silent.socket.end();
-		expect((await node.logged("fault", { code: "no-newline" }))["hint"]).toMatch(/^no newline/);
+		expect((await node.logged("protocol violation", { code: "no-newline" }))["hint"]).toMatch(/^no newline/);
 
 		const log = (await (await fetch(`${node.url}/message_log`)).json()) as { readonly errors?: unknown };
 		expect(JSON.stringify(log)).toContain('"error":"no-newline"');

@@ -140,7 +140,7 @@ async function provokeMistake(earlierMistakes: number) {
 	const faulty = await search(port, folder, 10_100, 10_600);
 	const others = await Promise.all([1, 2].map((i) => search(port + i, folder, 10_100, 10_600, `--peers=${port}`)));
 	const { key } = await faulty.logged("listening");
-	const mistake = await faulty.logged("own mistake", { exponent: MISTAKEN });
+	const mistake = await faulty.logged("wrong result computed", { exponent: MISTAKEN });
 	expect(mistake).toMatchObject({ level: "error", key, hint: expect.stringContaining("torture") });
 
 	return { faulty, others, key };

@@ -117,7 +117,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		await using squatter = createServer().listen(Number(before["port"]), "127.0.0.1");
 		const second = await submit(args, { JOB_STATE: STATES.cancelled }).listening();
 		const after = await second.logged("listening");
-		expect(after).toMatchObject({ key: before["key"], folder: before["folder"], name: "job-3" });
+		expect(after).toMatchObject({ key: before["key"], folder: before["folder"], node_name: "job-3" });
 		expect(after["port"]).not.toBe((squatter.address() as AddressInfo).port);
 		expect(await untilTesting(second)).toBeGreaterThanOrEqual(Math.floor(saved * (SHORT - 2)));
 		terminateAll(second);

@@ -13,7 +13,7 @@ import { lastStoredIteration } from "../../../src/engine/proof/residue-store.ts"
 import { savedShares } from "../../../src/engine/saved-work.ts";
 import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { openFrom } from "../../search/core/scripted-peers.ts";
-import type { LogLine } from "../../helpers/daemon-process.ts";
+import { type LogLine, parseLogLine } from "../../helpers/daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 
 const JOBS = [1, 2, 3, 4];
@@ -81,7 +81,7 @@ async function hunt(): Promise<void> {
 		assert.doesNotMatch(textOf(job), /starts from the beginning|its proof failed|is refused|will be ignored/);
 
 		const starts = lines(job, "listening");
-		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
+		const identities = new Set(starts.map(({ key, node_name: name, folder: own }) => JSON.stringify([key, name, own])));
 		const hosts = new Set(hostsOf(job));
 		console.log(`job ${job}: ${starts.length} starts on ${[...hosts].join(", ")}`);
 		assert.equal(identities.size, 1, `job ${job} has changed its key, name or folder`);
@@ -290,5 +290,5 @@ function linesIn(text: string, msg: string): LogLine[] {
 }
 
 function linesOfJson(text: string): LogLine[] {
-	return text.split("\n").flatMap((line) => attempt((): LogLine[] => [JSON.parse(line)], []));
+	return text.split("\n").flatMap((line) => attempt((): LogLine[] => [parseLogLine(line)], []));
 }

@@ -46,7 +46,7 @@ test.concurrent(
 		truncateSync(database, 100);
 		const again = start();
 		expect(await again.logged("listening")).toMatchObject({ key });
-		expect(String((await again.logged("ledger"))["ledger"])).toContain("damaged");
+		expect(String((await again.logged("storage problem"))["ledger"])).toContain("damaged");
 		await until(
 			"it has its own journal back, and signs more batches",
 			() => storedBatches(victimFolder, key).length > published.length,

@@ -71,7 +71,7 @@ describe("a disk", skipFor(skipReason), () => {
 		disk.fill();
 		await until(
 			"it reports that it cannot store results",
-			() => node.log.some(({ msg }) => msg === "cannot keep"),
+			() => node.log.some(({ msg }) => msg === "database write failed"),
 			TIMEOUT_MS,
 		);
 
@@ -90,8 +90,10 @@ describe("a disk", skipFor(skipReason), () => {
 		await until("the withheld results are published", async () => (await published()) > received, TIMEOUT_MS);
 		await expectStored(node);
 
-		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");
-		expect(lines).toEqual([expect.objectContaining({ msg: "cannot keep", reason: expect.stringContaining("full") })]);
+		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "storage problem");
+		expect(lines).toEqual([
+			expect.objectContaining({ msg: "database write failed", reason: expect.stringContaining("full") }),
+		]);
 	});
 
 	test("that is full: a node does not exit at the end of its range until it has stored the results", async () => {
@@ -130,7 +132,7 @@ describe("a disk", skipFor(skipReason), () => {
 
 		const line = await until(
 			"it reports that it cannot store results",
-			() => node.log.find(({ msg }) => msg === "cannot keep"),
+			() => node.log.find(({ msg }) => msg === "database write failed"),
 			TIMEOUT_MS,
 		);
 		expect(line["reason"]).toContain("start it again");
@@ -147,7 +149,7 @@ describe("a disk", skipFor(skipReason), () => {
 		await until("it publishes another batch", async () => (await published()) > received, TIMEOUT_MS);
 
 		for (const each of [witness, again]) {
-			expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "page refused")).toEqual([]);
+			expect(each.log.filter(({ msg }) => msg === "key forked" || msg === "batch refused")).toEqual([]);
 		}
 	});
 });

@@ -26,7 +26,7 @@ async function withFlippedBit(): ReturnType<typeof place> {
 
 it("a node with a flipped bit in an earlier batch replaces its database, and can be stopped", async () => {
 	const node = bed.run((await withFlippedBit()).options, { tied: false });
-	expect(JSON.stringify(await node.logged("ledger"))).toContain("damaged");
+	expect(JSON.stringify(await node.logged("storage problem"))).toContain("damaged");
 	await node.logged("prime found");
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 	expect(node.stderr).toBe("");

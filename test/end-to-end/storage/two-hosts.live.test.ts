@@ -106,7 +106,7 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 		context.expect(loser.stderr).toContain(`in use by process ${winner.pid}`);
 		await winner.logged("listening", { key });
 		await winner.end("SIGTERM");
-		context.expect(winner.log.filter(({ msg }) => msg === "ledger")).toEqual([]);
+		context.expect(winner.log.filter(({ msg }) => msg === "storage problem")).toEqual([]);
 		context.expect(await results()).toContain('"exponent":9689');
 	});
 
