@@ -64,7 +64,7 @@ test.each(solutionsIn("correct"))("%s scores 8 of 8, and shows nothing in red", 
 
 test.each(solutionsIn("wrong"))("%s costs the rules in its name", async (name, file) => {
 	const { lost, title } = await grade(file);
-	expect(lost.join("+"), title).toBe(name.split("--")[0]);
+	expect(lost.join("+") || "none", title).toBe(name.split("--")[0]);
 });
 
 test("a finished solution is shown what the checker's call printed only together with that call", async () => {
@@ -90,3 +90,11 @@ test.each([
 	const report = await grader.grade({ file: `respond.${language}`, language, code, helpers: {}, omission: "" });
 	expect(report).toMatchObject({ isError: false, title: "The bonus rule passes too." });
 });
+
+test.each(["accept--trial-division.py", "accept--bigint-trial-division.js"])(
+	"%s is told to remove its test",
+	async (name) => {
+		const { details } = await grade(solutionsIn("wrong").find(([other]) => other === name)![1]);
+		expect(details).toContainEqual({ label: "To do", text: expect.stringContaining("remove that test") });
+	},
+);

@@ -78,7 +78,7 @@ test("each symptom gets its headline, which a correct solution withdraws", { tim
 });
 
 test("a correct function that is too slow for a large prime is not blamed", async () => {
-	const slow = change(SOLUTION, ["const find =", "while (message.data > 17);\nconst find ="]);
+	const slow = change(SOLUTION, ["const find =", "while (message.data > 17 && message.data < 100);\nconst find ="]);
 	const { cluster, headline } = await startCluster(slow, 2);
 	await expect.poll(headline).toMatchObject({ symptom: null, title: expect.stringContaining("too large") });
 	expect(cluster.stderr).not.toMatch(SYMPTOMS);

@@ -57,7 +57,7 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 
 	const isDetailed = format === "text" && found.works.length === 1;
 	await untilInterrupted(async (signal) => {
-		const rows = await gradeAll(found.works, isDetailed, signal);
+		const rows = await gradeAll(found.works, signal);
 		const passed = rows.every(({ statuses }) => isFinished(statuses));
 		const choices = describeChoices(rows);
 		printNotes(choices);
@@ -156,14 +156,12 @@ async function readPath(path: string): Promise<Download> {
 	return asDownload(await readSubmissionFile(path));
 }
 
-async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: AbortSignal): Promise<Row[]> {
+async function gradeAll(works: readonly Work[], signal: AbortSignal): Promise<Row[]> {
 	const graders = Array.from({ length: countGraders() }, () => new Grader());
 	const gradeBy =
 		(grader: Grader): Grade =>
-		async (submission) => {
-			const report = await grader.grade(submission);
-			return wantsHints ? grader.withHints(submission, report) : report;
-		};
+		(submission) =>
+			grader.grade(submission);
 
 	const showsProgress = process.stderr.isTTY && works.length > 1;
 	const onProgress = (rows: readonly Row[]): void => {
@@ -209,8 +207,8 @@ function scoreToJson(report: Report): object {
 	return {
 		file: report.file,
 		finished: isFinished(report.statuses),
-		rules_held: required,
-		bonus_held: bonus,
+		rules_held: report.isGraded ? required : null,
+		bonus_held: report.isGraded ? bonus : null,
 		not_graded: report.isGraded ? null : report.title,
 	};
 }

@@ -41,7 +41,7 @@ const STRANGER = FIRST_ID + 4;
 /** The exponents of most cases. They are small, because a solution may test each prime, even by trial division. */
 const SMALL = 3;
 const USUAL = 13;
-export const LARGE = 17;
+const LARGE = 17;
 /** The msg_id of most messages. */
 const USUAL_ID = 7;
 
@@ -121,6 +121,8 @@ function firstMessages(id: number): Case[] {
 			peers: [A, C, STRANGER, STRANGER + 1, STRANGER + 2],
 		}),
 		simplest("pong", ping(A, id), { id: B, peers: [YOU, A] }),
+		// The nodes at the ends of the assignment's line have only one peer.
+		simplest("forward", prime({ msg_originator: A }), { peers: [A] }),
 		...[...LARGE_EXPONENTS].map(([data, before]) =>
 			unlike(aPrime, `with data ${USUAL}, but not with data ${data}`, { input: prime({ data }), ...knowing(before) }),
 		),

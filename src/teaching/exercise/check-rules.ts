@@ -1,12 +1,13 @@
 // Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For the rule to work on
 // next, it keeps the simplest call that breaks it.
 import { Attribution } from "./attribution.ts";
-import { type Case, casesFor } from "./cases.ts";
+import { casesFor } from "./cases.ts";
+import { LARGEST_PRIME } from "./errors.ts";
 import { violationsOf } from "./expectations.ts";
 import type { Code } from "./languages.ts";
-import { LARGE_EXPONENTS, type Program } from "./program.ts";
+import { LARGEST_EXPONENT, type Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
-import { breaks, caseRunner, hasThrown, passes, type Run, type Trial } from "./trial.ts";
+import { breaks, caseRunner, hasThrown, passes, type Trial } from "./trial.ts";
 
 /** The call that shows why a rule fails. */
 export interface Evidence extends Trial {
@@ -23,9 +24,12 @@ export interface Verdict {
 
 export function checkRules(program: Program, source: Code): Verdict {
 	const { routines = {} } = program.respond;
-	const cases = casesFor(source).filter(({ input }) => typeof input !== "string" || input in routines);
+	const isForgiven = program.stoppedKinds.includes(LARGEST_PRIME);
+	const cases = casesFor(source).filter(({ input }) =>
+		typeof input === "string" ? input in routines : !(isForgiven && input.data === LARGEST_EXPONENT),
+	);
 	const run = caseRunner(program, source.language);
-	const attribution = new Attribution(runAll(cases, run, program), run);
+	const attribution = new Attribution(cases.map(run), run);
 	const { trials } = attribution;
 	const statuses = {} as Record<RuleId, Status>;
 	const failures = new Map<RuleId, Trial>();
@@ -50,20 +54,6 @@ export function checkRules(program: Program, source: Code): Verdict {
 	const isConfirmed = trials.some((other) => other.testCase === contrast?.simpler && passes(other, rule));
 	const violations = trial.violations.filter((violation) => statuses[violation.rule] !== "holds");
 	return { statuses, evidence: { ...trial, violations, rule, contrast: isConfirmed ? contrast!.text : "" } };
-}
-
-/** Runs the cases. Those with a large exponent are omitted from the first one on which the code runs out of time. */
-function runAll(cases: readonly Case[], run: Run, program: Program): Trial[] {
-	return cases.flatMap((testCase) => {
-		const exponent = typeof testCase.input === "string" ? null : testCase.input.data;
-		if (exponent === null || !LARGE_EXPONENTS.has(exponent)) return run(testCase);
-
-		if (program.timedOut !== null || program.isTooSlowFor(exponent)) return [];
-
-		const trial = run(testCase);
-		program.forgiveTimeout();
-		return program.isTooSlowFor(exponent) ? [] : trial;
-	});
 }
 
 /**

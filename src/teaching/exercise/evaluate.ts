@@ -3,18 +3,15 @@
 // editor calls it, and so does the grading of files (grade-submission.ts). It needs neither a browser nor Node.
 import type { UserRespond } from "../../respond/core/custom-respond.ts";
 import { simulateNetwork } from "./base-network.ts";
-import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
 import type { Score } from "./challenge.ts";
 import { checkRules, type Verdict } from "./check-rules.ts";
-import { commentedLines, type Task } from "./functions.ts";
+import type { Task } from "./functions.ts";
 import type { Code } from "./languages.ts";
 import { isTimeout, takePrinted } from "./loaded-function.ts";
 import { type CallInput, type CallObserver, type CallRecord, type CodeError, codeErrorOf, Program } from "./program.ts";
-import { findRepair, type Repair } from "./repair.ts";
-import { type Grade, gradeOf } from "./rules.ts";
+import { type Grade, gradeOf, type Statuses } from "./rules.ts";
 import { emptyTrace, type Trace } from "./trace.ts";
-import { START_UP_BUDGET_MS } from "./trial.ts";
 
 interface Run {
 	readonly trace: Trace;
@@ -27,7 +24,6 @@ interface Run {
 export interface Result extends Run, Verdict {
 	readonly type: "result";
 	readonly grade: Grade;
-	readonly repair: Repair | null;
 }
 
 export interface ChallengeResult extends Run {
@@ -44,6 +40,8 @@ export type Failure =
 			readonly call: CallInput | null;
 			readonly line: number | null;
 			readonly printed: readonly string[];
+			/** The rules that pass without the calls that hang, once they have been checked. */
+			readonly statuses?: Statuses | undefined;
 	  }
 	/** The exercise page itself failed; the student's code is not at fault. */
 	| { readonly type: "page-error"; readonly reason: string };
@@ -52,20 +50,18 @@ export type Outcome = Result | ChallengeResult | Failure;
 
 export interface Evaluation extends Code {
 	readonly task: Task;
-	/** Loads source code: the student's file, or an edited copy with which repair.ts tries out a fix. */
 	readonly load: (code: string) => Promise<UserRespond>;
 	readonly observer: CallObserver;
-	/**
-	 * The slow steps to skip: the network simulation, or the search for a fix (repair.ts). Neither affects which rules
-	 * pass.
-	 */
-	readonly skips?: readonly ("simulation" | "repair")[];
+	/** Whether to simulate a network after checking the rules. That does not affect which rules pass. */
+	readonly isSimulated: boolean;
+	/** Called with the statuses of the rules before the simulation, in which the code may still hang. */
+	readonly onChecked?: (statuses: Statuses) => void;
 	/** See Program.stoppedKinds. */
 	readonly stoppedKinds?: readonly string[];
 }
 
 export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
-	const { task, load, observer, skips = [], stoppedKinds, ...source } = evaluation;
+	const { task, load, observer, isSimulated, onChecked, stoppedKinds, ...source } = evaluation;
 	let loaded: UserRespond;
 	try {
 		loaded = await load(source.code);
@@ -86,18 +82,13 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 		};
 	} else {
 		const verdict = checkRules(program, source);
-		// Each fix that is tried out loads the file again.
-		const isQuick = program.startUpMs <= START_UP_BUDGET_MS;
-		const trace = skips.includes("simulation") ? emptyTrace(0, 0) : simulateNetwork(program);
-		const loadCopy = async (code: string): Promise<Program> =>
-			new Program(await load(code), observer, program.stoppedKinds);
-		const isWorthRepairing =
-			!skips.includes("repair") && isQuick && program.timedOut === null && isAttempted(source, verdict);
+		if (program.timedOut === null) onChecked?.(verdict.statuses);
+
+		const trace = isSimulated ? simulateNetwork(program) : emptyTrace(0, 0);
 		result = {
 			type: "result",
 			...verdict,
 			grade: gradeOf(verdict.statuses),
-			repair: isWorthRepairing ? await findRepair(source, verdict, loadCopy) : null,
 			trace,
 			failed: program.firstFailed ?? (verdict.evidence === null ? program.firstRefused : null),
 			printedAtLoad,
@@ -106,14 +97,6 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 
 	const { timedOut: call } = program;
 	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };
-}
-
-/**
- * Whether the student has attempted the failing rule: its lines in the starter code are uncommented, and no blank (___)
- * is left. Until then there is no mistake to look for.
- */
-function isAttempted(source: Code, { evidence }: Verdict): boolean {
-	return evidence !== null && openBlanks(source).length === 0 && commentedLines(source, evidence.rule).length === 0;
 }
 
 export function loadFailureOf(error: unknown): Failure {

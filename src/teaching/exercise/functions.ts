@@ -199,7 +199,7 @@ export interface Step {
  */
 export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	const rule = RULES.findIndex((each) => each.id === id) + 1;
-	// Normalizes a line so that it matches with or without its comment mark. Drafts saved by the first release write a
+	// Normalizes a line so that it matches with or without its comment mark. A stored draft may write a
 	// blank as "...".
 	const essence = (line: string): string =>
 		line.replace(COMMENT[language], "").replaceAll(BLANK, "...").replaceAll(/\s/g, "");

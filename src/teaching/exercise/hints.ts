@@ -1,8 +1,7 @@
 // The hints that a student can ask for when a rule fails, from least to most revealing: the idea, the names to use,
-// and the code. If repair.ts has found the mistake, the last two say where it is, and what to change.
+// and the code.
 import type { Evidence } from "./check-rules.ts";
 import type { Code, Language } from "./languages.ts";
-import type { Repair } from "./repair.ts";
 import type { RuleId } from "./rules.ts";
 
 const EVICTION_NAMES = {
@@ -95,21 +94,14 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 	keep: EVICTION,
 };
 
-export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, { language }: Code): string[] {
-	// An exception may come from the code for any rule, so give hints only if repair.ts has found a fix.
-	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
+export function hintsFor({ rule, violations, call }: Evidence, { language }: Code): string[] {
+	// An exception may come from the code for any rule.
+	if (call.error !== null) return [];
 
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
-	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];
-
 	return [
 		reminder,
 		`You need ${NAMES[rule][language]}. Follow this call through your code, and print the values if in doubt.`,
 		`For comparison, a correct solution could ${SUGGESTIONS[rule][language]}.`,
 	];
-}
-
-function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {
-	const change = meaning === "" && to !== "" ? `With \`${to}\` in place of \`${from}\`` : `Without \`${from.trim()}\``;
-	return [`Look at line ${line}. With a small change there, ${success}.`, `${change}, ${success}. ${meaning}`.trim()];
 }

@@ -42,17 +42,6 @@ export class Grader {
 	}
 
 	/**
-	 * Adds hints to a report. Finding them means trying out fixes on the student's code, which is slow and may hang, so
-	 * it is done in a separate run that cannot change the grade.
-	 */
-	async withHints(submission: Submission | Unreadable, report: Report, signal?: AbortSignal): Promise<Report> {
-		if (!Object.values(report.statuses).includes("fails")) return report;
-
-		const { hints } = await gradeWith(submission, (job) => this.#run(job, signal), /* wantsHints */ true);
-		return { ...report, hints };
-	}
-
-	/**
 	 * Ends the child processes, which cuts short a call in progress. Later calls start new ones. Without this call they
 	 * end when this process does.
 	 */

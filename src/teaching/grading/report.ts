@@ -25,6 +25,8 @@ export type Report = Findings & {
 	readonly file: string;
 	/** Whether any code could be checked. If not, `title` gives the cause, and the code is not necessarily wrong. */
 	readonly isGraded: boolean;
+	/** In the assignment: whether the real nodes report an error that the checker has not found. */
+	readonly failsInNodes?: boolean;
 };
 
 /** One row of the grade table: a student, and the report on their best solution. */

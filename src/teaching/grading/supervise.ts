@@ -2,9 +2,8 @@
 // does, there is a report within a bounded time: the worker may loop, crash, or send anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished } from "../exercise/rules.ts";
-import { adviceOnHang, describeHang } from "../exercise/errors.ts";
+import { adviceOnHang, describeHang, LARGEST_PRIME } from "../exercise/errors.ts";
 import type { Language } from "../exercise/languages.ts";
-import { LARGE_EXPONENTS } from "../exercise/program.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
@@ -24,7 +23,7 @@ const TOTAL_LOAD_LIMIT_MS = 300_000;
 /** The time limit for starting the worker and Python, which allows for a slow machine. */
 const START_LIMIT_MS = 120_000;
 /** The number of kinds of calls. The worker names the kind, and the student's code can make it name any number. */
-const MAX_RERUNS = 11;
+const MAX_RERUNS = 10;
 const POLL_INTERVAL_MS = 100;
 /** Matches the error for a missing Python module or JavaScript package, and captures its name. */
 const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
@@ -67,20 +66,15 @@ interface Dependencies {
 /**
  * Grades a submission, running it more than once if necessary. If a call hangs, or a hard-mode routine has to be
  * stopped, the submission is checked again without calls of that kind, so that only the rules that need them fail.
- * No rule needs a call with a large exponent.
  */
-export async function gradeWith(
-	submission: Submission | Unreadable,
-	run: (job: Job) => Promise<Run>,
-	wantsHints = false,
-): Promise<Report> {
+export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
 
 	const stoppedKinds: string[] = [];
 	let first: Report | undefined;
 	for (;;) {
-		const { report, stoppedIn, hungKind = "" } = await run({ submission, wantsHints, stoppedKinds });
-		if (LARGE_EXPONENTS.has(Number(hungKind)) && !stoppedKinds.includes(hungKind)) {
+		const { report, stoppedIn, hungKind = "" } = await run({ submission, stoppedKinds });
+		if (hungKind === LARGEST_PRIME && !stoppedKinds.includes(hungKind)) {
 			stoppedKinds.push(hungKind);
 			continue;
 		}
@@ -93,7 +87,7 @@ export async function gradeWith(
 			const cause = `The code imports ${missing}, which is not available in the grader and is not among the submitted files.`;
 			return { ...notGradedReport(submission.file, cause), line: report.line };
 		}
-		if (stoppedIn === null || wantsHints) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
+		if (stoppedIn === null) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
 
 		const kind = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine ?? hungKind;
 		if (!kind || stoppedKinds.includes(kind) || stoppedKinds.length >= MAX_RERUNS) return report;
@@ -130,7 +124,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	};
 
 	const failAsHang = (limitMs: number): void => {
-		const title = `${describeHang(nameOf(call), messageTypeOf(call))} ${describeTimeLimit(limitMs)}`;
+		const title = `${describeHang(nameOf(call), messageTypeOf(call), kindOf(call))} ${describeTimeLimit(limitMs)}`;
 		const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
 		const report = parseReport(file, { isError: true, title, details });
 		resolve({ report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false });

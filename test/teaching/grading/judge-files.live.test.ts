@@ -27,7 +27,7 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 	const rows = EXPECTED.map(([file, finished, held, remark]) => ({
 		file: `${folder}/${file}`,
 		finished,
-		rules_held: held,
+		rules_held: remark.startsWith("Not graded") ? null : held,
 		not_graded: remark.startsWith("Not graded") ? expect.any(String) : null,
 		remark: remark === "" ? "" : expect.stringContaining(remark),
 	}));

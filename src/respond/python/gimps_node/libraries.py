@@ -39,7 +39,13 @@ class Response:
         pass
 
 
+# Without a limit, an endless loop that sends would exhaust a node's memory before its time is up.
+MAX_MESSAGES_PER_CALL = 10_000
+
+
 def send(peer, message):
+    if len(runtime.call.sent) >= MAX_MESSAGES_PER_CALL:
+        raise RuntimeError(f"a loop has sent more than {MAX_MESSAGES_PER_CALL:,} messages in one call")
     runtime.call.sent.append((peer, json.dumps([message.get(name) for name in ("msg_type", "msg_originator", "ttl", "data")])))
 
 

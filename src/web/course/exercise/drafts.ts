@@ -6,7 +6,7 @@ import { attempt } from "../../../common/attempt.ts";
 import { examplesOf, startOf, type Task } from "../../../teaching/exercise/functions.ts";
 import type { Language } from "../../../teaching/exercise/languages.ts";
 
-/** The storage key of a draft. The exercise keeps the keys "js" and "py" from the first release. */
+/** The storage key of a draft. The exercise's keys are just "js" and "py". */
 type Slot = Language | `challenge ${Language}`;
 
 interface Stored extends Readonly<Partial<Record<Slot, string>>> {

@@ -54,7 +54,7 @@ export class FunctionWorker {
 		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
 			// Ignore late reports from a worker that has been terminated.
 			if (worker !== this.#worker) return;
-			const isBusy = report.type === "heartbeat" || report.type === "calling" || report.type === "returned";
+			const isBusy = ["heartbeat", "calling", "returned", "checked"].includes(report.type);
 			const isLoading = report.type === "calling" && report.call === null;
 			if (isBusy) this.#watchdog.restart(isLoading ? LOAD_TIMEOUT_MS : this.#maxSilenceMs);
 			else this.#watchdog.stop();

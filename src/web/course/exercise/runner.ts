@@ -1,12 +1,14 @@
 // Runs the student's code in a Web Worker whenever it changes, one run at a time, and reports the outcome of the latest
 // version. A worker whose heartbeats stop is terminated, but that does not prove a hang: the device may just be busy.
 // So the code is run again, with the worker reporting the start and end of every call and of every load, which has a
-// longer time limit. A hang is reported only if the worker goes silent again inside one of them.
-import { LARGE_EXPONENTS } from "../../../teaching/exercise/program.ts";
+// longer time limit. A hang is reported only if the worker goes silent again inside one of them. As in grading
+// (supervise.ts), the rules are then checked without calls of that kind.
+import { LARGEST_PRIME } from "../../../teaching/exercise/errors.ts";
 import type { Outcome } from "../../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
 import type { Language } from "../../../teaching/exercise/languages.ts";
+import type { Statuses } from "../../../teaching/exercise/rules.ts";
 import { loadInterpreter } from "./python-files.ts";
 import type { Progress, Report } from "./worker.ts";
 
@@ -16,12 +18,22 @@ export interface Attempt {
 	readonly language: Language;
 }
 
-interface Run {
-	readonly attempt: Attempt;
-	/** Whether this is a rerun that locates a hang, in which the worker reports every call of the student's code. */
-	readonly isTraced: boolean;
-	/** The large primes on which the code has run out of time, which is no mistake (see Program.stoppedKinds). */
+type Hang = Extract<Outcome, { readonly type: "hang" }>;
+
+/** What the earlier runs of the same code have shown. */
+interface Rerun {
+	/** The kinds of calls that have run out of time (see Program.stoppedKinds). */
 	readonly stoppedKinds: readonly string[];
+	/** The first timeout that is a mistake. The student sees it in place of the simulation. */
+	readonly hang: Hang | null;
+}
+
+interface Run extends Rerun {
+	readonly attempt: Attempt;
+	/** Whether this is a rerun, in which the worker reports every call of the student's code. */
+	readonly isTraced: boolean;
+	/** The statuses of the rules, once the worker has checked them. */
+	statuses?: Statuses;
 	/** When the student's code began to run; null while the worker or Python is starting. */
 	startedAt: number | null;
 	/** In a traced run, the call of the student's code that has started but not returned. */
@@ -62,8 +74,10 @@ export class Runner {
 		this.#worker.terminate();
 	}
 
-	async #start(attempt: Attempt, isTraced = false, stoppedKinds: Run["stoppedKinds"] = []): Promise<void> {
-		const run: Run = { attempt, isTraced, stoppedKinds, startedAt: null, openCall: null };
+	async #start(attempt: Attempt, rerun?: Rerun): Promise<void> {
+		const { stoppedKinds = [], hang = null } = rerun ?? {};
+		const isTraced = rerun !== undefined;
+		const run: Run = { attempt, isTraced, stoppedKinds, hang, startedAt: null, openCall: null };
 		this.#current = run;
 		this.#waiting = null;
 
@@ -71,7 +85,14 @@ export class Runner {
 			const python = await loadInterpreter(attempt.language);
 			if (this.#current === run) {
 				const source = { code: attempt.code, python };
-				this.#worker.send({ type: "try", task: attempt.task, source, isTraced, stoppedKinds });
+				this.#worker.send({
+					type: "try",
+					task: attempt.task,
+					source,
+					isTraced,
+					isSimulated: hang === null,
+					stoppedKinds,
+				});
 			}
 		} catch (error) {
 			this.#finish({ type: "page-error", reason: (error as Error).message });
@@ -88,11 +109,12 @@ export class Runner {
 			run.openCall = report;
 		} else if (report.type === "returned") {
 			run.openCall = null;
-		}
-		// Python has timed out a long call. A busy device can cause that too, so run the code again before reporting a
-		// hang.
-		else if (report.type === "hang" && !run.isTraced && this.#waiting === null) {
-			void this.#start(run.attempt, /* isTraced */ true, run.stoppedKinds);
+		} else if (report.type === "checked") {
+			run.statuses = report.statuses;
+		} else if (report.type === "hang") {
+			this.#handleHang(run, report);
+		} else if (report.type === "result" && run.hang !== null) {
+			this.#finish({ ...run.hang, statuses: report.statuses });
 		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
 			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
 		} else {
@@ -110,13 +132,25 @@ export class Runner {
 	}
 
 	#handleSilence(): void {
-		const { attempt, isTraced, stoppedKinds, openCall, startedAt } = this.#current!;
-		const kind = openCall?.call?.kind ?? "";
-		const mayRerun = startedAt !== null && this.#waiting === null;
-		if (mayRerun && !isTraced) void this.#start(attempt, true, stoppedKinds);
-		else if (mayRerun && LARGE_EXPONENTS.has(Number(kind))) void this.#start(attempt, false, [...stoppedKinds, kind]);
-		else if (openCall !== null) this.#finish({ type: "hang", call: openCall.call, line: null, printed: [] });
+		const run = this.#current!;
+		const isInCode = run.isTraced ? run.openCall !== null : run.startedAt !== null;
+		if (isInCode) this.#handleHang(run, { type: "hang", call: run.openCall?.call ?? null, line: null, printed: [] });
 		else this.#finish({ type: "page-error", reason: "The simulation timed out" });
+	}
+
+	#handleHang(run: Run, hang: Hang): void {
+		const { attempt, isTraced, statuses } = run;
+		if (this.#waiting !== null) return this.#finish(hang);
+
+		const kind = hang.call?.kind;
+		if (!isTraced && kind !== LARGEST_PRIME) return void this.#start(attempt, run);
+
+		const first = run.hang ?? hang;
+		const isInRules = attempt.task === "exercise" && statuses === undefined && kind !== undefined;
+		if (!isInRules) return this.#finish({ ...first, statuses });
+
+		const stoppedKinds = [...run.stoppedKinds, kind];
+		void this.#start(attempt, { stoppedKinds, hang: kind === LARGEST_PRIME ? run.hang : first });
 	}
 
 	#finish(outcome: Outcome): void {

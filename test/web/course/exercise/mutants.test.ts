@@ -5,7 +5,6 @@ import { expect, test } from "vitest";
 import { checkRules } from "../../../../src/teaching/exercise/check-rules.ts";
 import { solutionOf } from "../../../../src/teaching/exercise/functions.ts";
 import { Program } from "../../../../src/teaching/exercise/program.ts";
-import { findRepair } from "../../../../src/teaching/exercise/repair.ts";
 import { RULES } from "../../../../src/teaching/exercise/rules.ts";
 import { isFullSweep } from "../../../helpers/long.ts";
 import { mutantsOf } from "./mutants.ts";
@@ -20,7 +19,7 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 		const solution = { code: solutionOf(language), language };
 		const correct = await runPlainly(solution);
 		const loadProgram = async (code: string) => new Program(await load(code, language), NO_OBSERVER);
-		const counts = { wrong: 0, repaired: 0 };
+		let wrongCount = 0;
 		for (const code of mutantsOf(solution)) {
 			const program = await loadProgram(code).catch(() => null);
 			if (program === null) continue;
@@ -31,7 +30,7 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 			expect.soft(evidence === null, code).toBe(isDeepStrictEqual(effects, correct));
 
 			if (evidence === null) continue;
-			counts.wrong++;
+			wrongCount++;
 
 			const broken = brokenRules(effects, correct);
 			const sent = effects.flatMap((effect) => effect?.sent ?? []);
@@ -47,17 +46,8 @@ test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 			// For an error the panel names no rule.
 			if (evidence.call.error !== null) continue;
 			expect.soft(broken, code).toContain(evidence.rule);
-
-			const repair = await findRepair({ code, language }, verdict, loadProgram);
-			if (repair === null) continue;
-
-			counts.repaired++;
-			expect
-				.soft(brokenRules(await runPlainly({ code: repair.code, language }), correct), repair.code)
-				.not.toContain(evidence.rule);
 		}
 
-		expect(counts.wrong).toBeGreaterThan(100);
-		expect(counts.repaired).toBeGreaterThan(40);
+		expect(wrongCount).toBeGreaterThan(100);
 	},
 );

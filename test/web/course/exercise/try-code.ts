@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
 import type { UserRespond } from "../../../../src/respond/core/custom-respond.ts";
 import { PYODIDE_OPTIONS, type Python } from "../../../../src/respond/python/python-respond.ts";
-import { evaluate, type Evaluation, type Outcome } from "../../../../src/teaching/exercise/evaluate.ts";
+import { evaluate, type Outcome } from "../../../../src/teaching/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../../src/teaching/exercise/languages.ts";
@@ -48,7 +48,7 @@ export async function tryCode(
 	code: string,
 	language: Language,
 	task: Task = "exercise",
-	skips: Evaluation["skips"] = [],
+	isSimulated = true,
 ): Promise<Tried> {
 	const outcome = await evaluate({
 		task,
@@ -56,7 +56,7 @@ export async function tryCode(
 		language,
 		load: (text) => load(text, language),
 		observer: NO_OBSERVER,
-		skips,
+		isSimulated,
 	});
 	const feedback = feedbackOn(outcome, { code, language });
 	const { title, rows = [], printed = [], advice = "", hints = [] } = feedback;
@@ -72,7 +72,7 @@ export async function tryCode(
  * Python takes most of the time and so runs only in the full sweeps.
  */
 export function tryRules(code: string, language: Language): Promise<Tried> {
-	return tryCode(code, language, "exercise", language === "py" && !isFullSweep ? ["simulation"] : []);
+	return tryCode(code, language, "exercise", language === "js" || isFullSweep);
 }
 
 /** Replaces text that must be there. */

@@ -1,0 +1,55 @@
+/** @module-tag long */
+// A file has one grade: the exercise page, the grading page and `judge` tick the same rules.
+import { copyFileSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { csvParse } from "d3-dsv";
+import { expect, onTestFinished, test } from "vitest";
+import { RULES } from "../../../src/teaching/exercise/rules.ts";
+import { isFullSweep } from "../../helpers/long.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { solutionsIn } from "../../teaching/from-scratch.ts";
+import { CHROMIUM, launch, noBrowser, openPage } from "../browser.ts";
+
+/** The solutions whose grade depends on a time limit or on the platform. The full sweep takes all that have one file. */
+const SENSITIVE = /endless|bigint-trial|lucas-lehmer|global-object|one-peer/;
+const solutions = [...solutionsIn("correct"), ...solutionsIn("wrong")].filter(
+	([name, file]) => name === basename(file) && (isFullSweep || SENSITIVE.test(name)),
+);
+
+test("the exercise page, the grading page and judge give the same rules", { timeout: 3_000_000 }, async ({ skip }) => {
+	skip(noBrowser !== undefined, noBrowser);
+	const bed = new TestBed();
+	onTestFinished(() => bed.close());
+	const [folder, html] = [bed.folder(), join(bed.folder(), "gossip.html")];
+	for (const [name, file] of solutions) copyFileSync(file, join(folder, name));
+	await bed.run(["page", html]).ended;
+	const browser = await launch(CHROMIUM);
+	onTestFinished(() => browser.close());
+
+	const rulesIn = (csv: string) =>
+		Object.fromEntries(
+			csvParse(csv.trimStart()).map((row) => [basename(row["file"]!), RULES.map(({ id }) => row[id] === "1")]),
+		);
+	const judge = bed.run(["judge", "--csv", "--layout", "files", folder]);
+	await judge.ended;
+	const judged = rulesIn(judge.stdout);
+	expect(Object.keys(judged)).toHaveLength(solutions.length);
+
+	const { page } = await openPage(browser, `${pathToFileURL(html).href}#exercise`);
+	for (const [name, file] of solutions) {
+		await page.getByRole("button", { name: name.endsWith(".py") ? "Python" : "JavaScript" }).click();
+		await page.getByRole("textbox", { name: "respond" }).fill(readFileSync(file, "utf8"));
+		await page.locator("main[aria-busy=false]").waitFor();
+		const boxes = await page.getByRole("group", { name: "Rules" }).getByRole("checkbox").all();
+		expect.soft(await Promise.all(boxes.map((box) => box.isChecked())), name).toEqual(judged[name]);
+	}
+
+	await page.getByRole("link", { name: "Grade" }).click();
+	await page.getByLabel("Layout").selectOption("files");
+	await page.getByLabel("Choose a folder").setInputFiles(folder);
+	const link = page.getByText("as CSV");
+	await link.waitFor({ timeout: 1_500_000 });
+	const [download] = await Promise.all([page.waitForEvent("download"), link.click()]);
+	expect(rulesIn(readFileSync(await download.path(), "utf8"))).toEqual(judged);
+});
