@@ -21,6 +21,7 @@ const TRIAL_IMPORT = `
 import module from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
 process.argv = workerData.argv;
+globalThis.self ??= globalThis;
 module.registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
 const report = () => parentPort.postMessage("import ended");
 import(workerData.url).then(report, report);`;
@@ -48,6 +49,9 @@ export async function importAfresh(path: string, sources: SourceFiles, loadMs: n
 		throw new Error("the code outside its functions did not finish running, so the file was not loaded");
 	}
 	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources, loadMs);
+
+	// A file from the exercise page may use the browser's name for the global object.
+	(globalThis as { self?: unknown }).self ??= globalThis;
 
 	const hooks = module.registerHooks({ resolve: resolveAfresh(query, sources) });
 	return import(url).finally(() => hooks.deregister());
