@@ -41,7 +41,7 @@ spec:
         - name: node
           image: registry.example.org/gimps-node
           # A StatefulSet restarts a pod that exits, so the node stays after its range, and after `leave`.
-          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME), --stay-after-leave, --http-no-password]
+          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME), --stay-after-leave]
           env:
             - name: POD_NAME
               valueFrom:
@@ -88,7 +88,7 @@ spec:
         resources:
           requests: { storage: 40Gi }
 ---
-# The page has no password, so other pods may reach only the port for peers, which needs the club's key.
+# Other pods may reach only the port for peers, which needs the club's key.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,7 +1,7 @@
 // A running cluster notes the address of its dashboard in its data folder, so that `status` finds it on any port. The
 // file is named after the cluster's first node, since clusters may share a folder.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf } from "../common/loose-json.ts";
 import { type DataDirChoice, findHostFolder } from "../control/host-folder.ts";
@@ -26,6 +26,8 @@ interface ClusterNote {
 	readonly pid: number;
 	/** The dashboard's URL. */
 	readonly dashboard: string;
+	/** The data folder that has the note. */
+	readonly folder: string;
 }
 
 /** The clusters that run in the data folder, or in this machine's host folder. */
@@ -49,6 +51,6 @@ function readNote(file: string): ClusterNote | undefined {
 	return attempt(() => {
 		const { pid, dashboard } = fieldsOf(JSON.parse(readTextSync(file)));
 		const isRunning = typeof pid === "number" && pid !== process.pid && process.kill(pid, 0);
-		return isRunning ? { pid, dashboard: new URL(String(dashboard)).origin } : undefined;
+		return isRunning ? { pid, dashboard: new URL(String(dashboard)).origin, folder: dirname(file) } : undefined;
 	}, undefined);
 }

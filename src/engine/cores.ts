@@ -9,6 +9,7 @@ import { readIfPresent, writeAtomically } from "../platform/atomic-file.ts";
 import { explainIfRefused } from "../platform/file-error.ts";
 import { physicalCores } from "../platform/physical-cores.ts";
 import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
+import { privateMode } from "../platform/private-mode.ts";
 import { ensureFolder } from "../platform/retrying-files.ts";
 import { createEngine } from "./create-engine.ts";
 import { EngineError, type EngineOptions } from "./engine.ts";
@@ -88,7 +89,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
-	ensureFolder(dataDir);
+	ensureFolder(dataDir, privateMode(dataDir));
 	const power = powerWithin(exponent, proof.power ?? defaultPower(exponent), proof.diskGib * 2 ** 30);
 	const byDisk = await testsThatFit(dataDir, exponent, power, freeBytesOf);
 	const divisions = possibleDivisions(cores, Math.min(byMemory, byDisk, assignments), wantsOneThread ? 1 : MAX_THREADS);

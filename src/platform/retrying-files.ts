@@ -39,9 +39,9 @@ export const rm = fenced(IS_WINDOWS ? withRetries(promises.rm) : promises.rm);
  * Creates a folder and its parents if they are missing. Throws if the path is in a locked data folder whose disk has
  * disappeared, instead of recreating that folder.
  */
-export function ensureFolder(path: string): void {
+export function ensureFolder(path: string, mode?: number): void {
 	if (fencesAround(path).length === 0) {
-		fs.mkdirSync(path, { recursive: true });
+		fs.mkdirSync(path, { recursive: true, mode });
 		return;
 	}
 
@@ -51,9 +51,9 @@ export function ensureFolder(path: string): void {
 
 	// Create one level at a time. If the disk has just been unmounted, a recursive mkdir would recreate the whole path on
 	// the wrong disk.
-	ensureFolder(dirname(path));
+	ensureFolder(dirname(path), mode);
 	try {
-		fs.mkdirSync(path);
+		fs.mkdirSync(path, { mode });
 	} catch (error) {
 		// Another compute process may have created the folder first.
 		if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;

@@ -21,6 +21,7 @@ import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./
 import { atExit } from "../platform/at-exit.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import { privateMode } from "../platform/private-mode.ts";
 import { isRequeuedJob } from "../platform/slurm.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
@@ -33,10 +34,10 @@ const LOCK_WAIT_MS = 250;
 const PROBE_WAIT_MS = 10;
 const BUSY_RETRY_MS = 2_000;
 
-/** Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used. */
+/** Creates the folder and its parents if they are missing, closed to other users. Throws StorageError if it cannot be used. */
 export function makeFolder(folder: string, description = "the data folder"): void {
 	try {
-		ensureFolder(folder);
+		ensureFolder(folder, privateMode(folder));
 		accessSync(folder, constants.W_OK | constants.X_OK);
 	} catch (error) {
 		throw new StorageError("unusable", `cannot use ${description}: ${explainFileError(error, folder, true)}`);

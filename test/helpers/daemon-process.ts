@@ -1,6 +1,7 @@
 // Runs gimps-node as a real process for tests, with access to its output, its HTTP API and signals.
 // By default the process never outlives the test, even if the test is killed.
 import { spawn, type ChildProcess } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { finished } from "node:stream/promises";
 import { fileURLToPath } from "node:url";
 import pino from "pino";
@@ -172,9 +173,17 @@ export class DaemonProcess {
 		return url;
 	}
 
+	/** Sends a request to its HTTP server, with the password that it has stored, if any. */
+	fetch(path: string, { method = "GET", headers = {} } = {}): Promise<Response> {
+		const file = this.log.find(({ msg }) => msg === "password stored")?.["file"];
+		const login = typeof file === "string" && {
+			authorization: `Basic ${btoa(`me:${readFileSync(file, "utf8").trim()}`)}`,
+		};
+		return fetch(this.url + path, { method, headers: { ...login, ...headers }, signal: AbortSignal.timeout(30_000) });
+	}
+
 	async state(): Promise<NodeState> {
-		const answer = await fetch(`${this.url}/state`, { signal: AbortSignal.timeout(30_000) });
-		return (await answer.json()) as NodeState;
+		return (await (await this.fetch("/state")).json()) as NodeState;
 	}
 
 	async peers(): Promise<number[]> {
@@ -184,7 +193,7 @@ export class DaemonProcess {
 	}
 
 	post(method: "sleep" | "wake_up" | "reset", headers: Readonly<Record<string, string>> = {}): Promise<Response> {
-		return fetch(`${this.url}/${method}`, { method: "POST", headers });
+		return this.fetch(`/${method}`, { method: "POST", headers });
 	}
 
 	/** Sends the signal and waits for the end. On Windows, where any signal kills, it closes the channel. */

@@ -1,16 +1,20 @@
 // The dashboard command: shows running nodes on one web page, either those in a data folder or those at the given HTTP
 // addresses. It does not start or stop their processes.
+import { once } from "node:events";
 import { resolve } from "node:path";
 import { sanitize } from "../../common/printable-name.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../../options/options.ts";
 import { warnIfDashboardIsOpen } from "../../options/password.ts";
-import { optionGroup, UsageError } from "../../options/reading.ts";
+import { type Config, optionGroup, UsageError } from "../../options/reading.ts";
 import { httpRoots } from "../../options/values.ts";
-import { startClusterHttp } from "../../http/serve.ts";
+import type { NodeAddress } from "../../http/nodes.ts";
+import { type Dashboard, startClusterHttp } from "../../http/serve.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
+import type { StoredPassword } from "../../storage/stored-password.ts";
 import { findClusters } from "../cluster-note.ts";
 import { defineCommand } from "../command.ts";
-import { watchFolder } from "./folder-nodes.ts";
+import { type FoundNode, watchFolder } from "./folder-nodes.ts";
+import { ownPasswordAt } from "./own-password.ts";
 import { isClosed, LOCAL_NODE_OPTIONS } from "../local-nodes.ts";
 
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
@@ -23,6 +27,8 @@ export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
 	http: CLUSTER_OPTIONS.http,
 	...HTTP_ACCESS_OPTIONS,
 });
+
+type DashboardConfig = Config<typeof DASHBOARD_OPTIONS>;
 
 function report(line: string): void {
 	process.stderr.write(`${sanitize(line)}\n`);
@@ -51,31 +57,63 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			}
 		}
 
-		const http = await startClusterHttp({
-			host: config["http-host"],
-			port: config.http,
-			allowedHosts: config["http-allow"],
-			password: config["http-password-file"],
-			onWrongPassword: (host) => process.stderr.write(`the dashboard received a wrong password from ${host}\n`),
-			nodes: config.nodes.map((url) => ({ url })),
-		}).catch((error: NodeJS.ErrnoException) => {
-			throw new CommandError(
-				error.code === "EADDRINUSE"
-					? `port ${config.http} is in use: choose another dashboard port with --http`
-					: `cannot listen on ${config["http-host"]}:${config.http}: ${error.message}; check --http-host and --http`,
-			);
-		});
-		process.stderr.write(`dashboard: ${http.url}\n`);
-
+		const choice = { ...config, "data-dir": dataDir };
+		const named = config.nodes.map(async (url) => ({ url, stored: await ownPasswordAt(url, choice) }));
+		const nodes: FoundNode[] = await Promise.all(named);
+		let server = await serve(config, config.http, nodes);
 		const stopping = new AbortController();
+		onStopSignal(() => stopping.abort());
+		process.stderr.write(`dashboard: ${server.url}\n`);
+
+		if (borrowedPassword(config, nodes) === undefined) warnIfDashboardIsOpen(config, report);
 		if (usesFolder) {
 			report(`watching for nodes in ${dataDir}`);
-			void watchFolder({ ...config, "data-dir": dataDir }, http.nodes, report, stopping.signal);
+			for await (const node of watchFolder(choice, report, stopping.signal)) {
+				const wasOpen = borrowedPassword(config, nodes) === undefined;
+				nodes.push(node);
+				if (wasOpen && borrowedPassword(config, nodes) !== undefined) {
+					// Start again, so that those who are connected without the password never see this node.
+					await server.close();
+					server = await serve(config, Number(new URL(server.url).port || 80), nodes);
+				} else {
+					server.nodes.add(withPassword(node));
+				}
+			}
 		}
 
-		warnIfDashboardIsOpen(config, (line) => process.stderr.write(`${line}\n`));
-		await new Promise(onStopSignal);
-		stopping.abort();
-		await http.close();
+		if (!stopping.signal.aborted) await once(stopping.signal, "abort");
+		await server.close();
 	},
 });
+
+/** A dashboard without its own password asks its visitors for that of its first private node. */
+function borrowedPassword(config: DashboardConfig, nodes: readonly FoundNode[]): StoredPassword | undefined {
+	if (config["http-password-file"] !== null || config["http-no-password"]) return undefined;
+	return nodes.find(({ stored }) => stored !== undefined)?.stored;
+}
+
+function withPassword({ stored, ...address }: FoundNode): NodeAddress {
+	return { ...address, password: stored?.password };
+}
+
+async function serve(config: DashboardConfig, port: number, nodes: readonly FoundNode[]): Promise<Dashboard> {
+	const borrowed = borrowedPassword(config, nodes);
+	const server = await startClusterHttp({
+		host: config["http-host"],
+		port,
+		allowedHosts: config["http-allow"],
+		password: borrowed?.password ?? config["http-password-file"],
+		nodesPassword: config["http-password-file"],
+		onWrongPassword: (host) => report(`the dashboard received a wrong password from ${host}`),
+		nodes: nodes.map(withPassword),
+	}).catch((error: NodeJS.ErrnoException) => {
+		throw new CommandError(
+			error.code === "EADDRINUSE"
+				? `port ${port} is in use: choose another dashboard port with --http`
+				: `cannot listen on ${config["http-host"]}:${port}: ${error.message}; check --http-host and --http`,
+		);
+	});
+
+	if (borrowed !== undefined) report(`the dashboard's password is in ${borrowed.file}`);
+	return server;
+}

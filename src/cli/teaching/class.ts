@@ -3,6 +3,9 @@
 //
 // Without --join, the command runs the teacher's side (teach()); with it, a student's side (attend()). A "built-in"
 // node runs gimps-node itself instead of a student's code.
+import { chmodSync, existsSync } from "node:fs";
+import { OWNER_ONLY_FOLDER } from "../../platform/private-mode.ts";
+import { makeFolder } from "../../storage/data-folder.ts";
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
@@ -119,6 +122,11 @@ function defaultStudentName(): string {
 async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void> {
 	const { port, http, "base-port": basePort, "data-dir": folder } = config;
 	const { visitors, "public-url": publicUrl } = config;
+
+	// Students may have accounts on this machine. A folder that the teacher has prepared keeps its mode.
+	const isPrepared = config.given.has("data-dir") && existsSync(folder);
+	makeFolder(folder);
+	if (!isPrepared) attempt(() => chmodSync(folder, OWNER_ONLY_FOLDER), undefined);
 
 	// With --public-url a proxy expects a fixed port, so no others are tried.
 	const portCount = isDefaultPort && publicUrl === null ? VISITORS_PORTS_TRIED : 1;

@@ -3,6 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { explainFileError } from "../../platform/file-error.ts";
+import { OWNER_ONLY_FOLDER } from "../../platform/private-mode.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import type { Download } from "../../teaching/grading/download.ts";
 import { describeUpload, feedbackFiles } from "../../teaching/grading/feedback-files.ts";
@@ -17,7 +18,7 @@ export function prepareFeedbackFolder(wanted: string): string {
 	for (let number = 1; ; number++) {
 		const folder = number === 1 ? wanted : `${stemOf(wanted)}-${number}`;
 		try {
-			mkdirSync(folder, { recursive: true });
+			mkdirSync(folder, { recursive: true, mode: OWNER_ONLY_FOLDER });
 			if (readdirSync(folder).length === 0) return folder;
 		} catch (error) {
 			const isTakenByFile = number > 1 && (error as NodeJS.ErrnoException).code === "EEXIST";

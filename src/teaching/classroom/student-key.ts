@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { OWNER_ONLY_FOLDER } from "../../platform/private-mode.ts";
 import type { JoinRequest } from "./messages.ts";
 
 /**
@@ -24,8 +25,8 @@ export function studentKeys(name: string, folder: string): Required<Pick<JoinReq
  */
 function loadToken(folder: string): string {
 	const file = join(folder, "student-token");
-	attempt(() => mkdirSync(folder, { recursive: true }), undefined);
-	attempt(() => writeFileSync(file, `${randomUUID()}\n`, { flag: "wx" }), undefined);
+	attempt(() => mkdirSync(folder, { recursive: true, mode: OWNER_ONLY_FOLDER }), undefined);
+	attempt(() => writeFileSync(file, `${randomUUID()}\n`, { flag: "wx", mode: 0o600 }), undefined);
 	return attempt(() => readFileSync(file, "utf8").trim(), "");
 }
 

@@ -113,7 +113,7 @@ async function waitForSquarings(node: DaemonProcess, count: number): Promise<num
 		const otherEnd = node.log.find(({ msg }) => msg === "proof failed" || msg === "proof verified");
 		if (otherEnd !== undefined) throw new Error(JSON.stringify(otherEnd));
 
-		const metrics = await (await fetch(`${node.url}/metrics`)).text();
+		const metrics = await (await node.fetch("/metrics")).text();
 		const squarings = Number(/^gimps_node_squarings_total\S* (\d+)/m.exec(metrics)![1]);
 		if (squarings >= count) return squarings;
 	}

@@ -22,9 +22,7 @@ async function invite(option: string, dataDir = bed.folder()): Promise<string> {
 }
 
 async function membersOf(node: RunningNode): Promise<NonNullable<NodeState["members"]>> {
-	const { http } = await node.logged("listening");
-	const answer = await fetch(new URL("/state", String(http)));
-	return ((await answer.json()) as NodeState).members ?? [];
+	return (await node.state()).members ?? [];
 }
 
 test("a member hunts with a mailed invitation to a DHT, and the founder sees who did what", async ({ skip }) => {

@@ -139,7 +139,7 @@ test.concurrent(
 		// Only a few silent connections are kept at a time. The others are closed before their timeout.
 		await until("some silent connections were closed", async () => {
 			await attacker.openSilentStreams(MEMBER_LIMITS.silentLinkLimit + 3, key);
-			const metrics = await (await fetch(`${closed.url}/metrics`)).text();
+			const metrics = await (await closed.fetch("/metrics")).text();
 			return Number(/reason="hung up in the handshake"[^}]*\} (\d+)/.exec(metrics)?.[1]) > 1;
 		});
 

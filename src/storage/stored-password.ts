@@ -1,0 +1,50 @@
+// The random HTTP password of a node or a cluster that has a network key, and was given no password. Its file exists
+// only while that password is in use, so that the owner's commands can rely on it.
+import { randomBytes } from "node:crypto";
+import { resolve } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { Password } from "../common/password.ts";
+import { writeAtomicallySync } from "../platform/atomic-file.ts";
+import { readTextSync } from "../platform/locked-files.ts";
+import { rmSync } from "../platform/retrying-files.ts";
+
+const PASSWORD_BYTES = 18;
+
+export interface StoredPassword {
+	readonly password: Password;
+	/** The absolute path. */
+	readonly file: string;
+}
+
+interface Access {
+	readonly "network-key": object | null;
+	readonly "http-password-file": Password | null;
+	readonly "http-no-password": boolean;
+}
+
+/** Returns undefined if the folder has no password that this user can read. */
+export function readStoredPassword(folder: string): StoredPassword | undefined {
+	const file = passwordFileIn(folder);
+	return attempt(() => ({ password: new Password(readTextSync(file)), file }), undefined);
+}
+
+/** Returns the folder's password, which is created if necessary, or undefined if these options need none. */
+export function openStoredPassword(folder: string, access: Access): StoredPassword | undefined {
+	const given = access["http-password-file"];
+	const stored = readStoredPassword(folder);
+	const file = passwordFileIn(folder);
+	if (access["network-key"] === null || given !== null || access["http-no-password"]) {
+		// The user may have passed this very file.
+		if (stored !== undefined && stored.password.text !== given?.text) rmSync(file, { force: true });
+		return undefined;
+	}
+	if (stored !== undefined) return stored;
+
+	const password = new Password(randomBytes(PASSWORD_BYTES).toString("base64url"));
+	writeAtomicallySync(file, `${password.text}\n`, { mode: 0o600, isDurable: true });
+	return { password, file };
+}
+
+function passwordFileIn(folder: string): string {
+	return resolve(folder, "http-password.txt");
+}
