@@ -17,7 +17,8 @@ import { saveBeforeAudit } from "./proof/residue-audit.ts";
 import { lastStoredIteration, proofPoints } from "./proof/residue-store.ts";
 import { savedShares } from "./saved-work.ts";
 import { adoptedMark } from "./saves/adopted-mark.ts";
-import { decodeSave, type Save } from "./saves/save-file.ts";
+import { decodeSave } from "./saves/save-file.ts";
+import type { Save } from "./saves/save.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { hasSave, saveName, SaveStore, testsFolder, maxSaveBytes } from "./saves/saves.ts";
 

@@ -32,12 +32,14 @@ it("two batches fit in a line", () => {
 it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])("a full LEASE fits in a line, up to exponent %i", (last) => {
 	const cells = Array.from({ length: MAX_BLOCKS_PER_LEASE }, (_, index) => last - MAX_BLOCKS_PER_LEASE + index + 1);
 	const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
-	const read = read(
+	const leases = read(
 		LEASES,
 		Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease),
 	);
-	expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
-	expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
+	expect(leases !== undefined).toBe(last === LARGEST_EXPONENT);
+	expect(JSON.stringify(leases ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(
+		limits.DEFAULT_LIMITS.lineLimitBytes,
+	);
 });
 
 it("inbound and outbound links both have room", () => {

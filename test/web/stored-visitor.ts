@@ -1,7 +1,7 @@
 // The storage of a visitor's node without a browser, on an IndexedDB in memory.
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 import { vi } from "vitest";
-import type { SequenceState } from "../../src/engine/saves/save-file.ts";
+import type { SequenceState } from "../../src/engine/saves/save.ts";
 import type { Records, RestoredCore } from "../../src/search/core/events.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import type { BatchesRead } from "../../src/search/shared/events.ts";

@@ -3,7 +3,7 @@
 // collect up to 16 bits and multiply once, at the end of the window. So a save from the middle of a window lacks the
 // multiplication for that window's bits so far.
 import { withChecksum } from "../checksums.ts";
-import type { Save } from "../saves/save-file.ts";
+import type { Save } from "../saves/save.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 
 /** Returns the sliding-window size, in bits, of the old format. The constants must stay as they are. */

@@ -7,7 +7,7 @@
 // the equation gets the further factor 3^S, where S is the sum of the c of all blocks.
 import { checksumOf, DamagedStateError } from "../checksums.ts";
 import { primesUpTo } from "../integers/primes.ts";
-import type { SequenceState } from "../saves/save-file.ts";
+import type { SequenceState } from "../saves/save.ts";
 import { GerbiczSequence } from "../sequence/gerbicz.ts";
 import type { Digits, Squarer } from "../squaring/squarer.ts";
 

@@ -7,7 +7,7 @@
 // A method computes with a Squarer. The product is the squarer's current value, and all other numbers are in its
 // "slots", which are numbered like the registers of a calculator.
 import type { CheckedRecord } from "../checksums.ts";
-import type { Sweep } from "../saves/save-file.ts";
+import type { Sweep } from "../saves/save.ts";
 import type { Slot } from "../squaring/squarer.ts";
 import type { Work } from "./slot-arithmetic.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";

@@ -10,7 +10,7 @@
 //   polynomials   one product of polynomials for many giant steps; needs the most memory
 import { MAX_SUMS } from "../kernel/kernel.ts";
 import { polynomialLength } from "../kernel/points.ts";
-import type { Sweep } from "../saves/save-file.ts";
+import type { Sweep } from "../saves/save.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
 import { babyStepCount, nearestGiantIndex, RELOCATION_FACTOR, STEPS } from "./baby-steps.ts";
 import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";

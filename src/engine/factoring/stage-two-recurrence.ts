@@ -29,7 +29,7 @@
 //     lucasAdd(to, V[a], V[b], V[a - b])                          to := V[a + b]
 //     lucasLadder(k, V[u], neighbours)                            neighbours := V[k u], V[(k + 1) u]
 //     lucasNext(V[u], neighbours)                                 returns the neighbours for k + 1
-import type { Sweep } from "../saves/save-file.ts";
+import type { Sweep } from "../saves/save.ts";
 import { NO_SLOT, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { lucasAdd, lucasLadder, lucasNext, type Neighbours } from "./lucas-sequence.ts";

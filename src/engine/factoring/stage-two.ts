@@ -16,7 +16,7 @@
 import { assertIntact, CheckedRecord, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { isZero } from "../integers/residue-bytes.ts";
-import type { Point, Save, SequenceState, Sweep } from "../saves/save-file.ts";
+import type { Point, Save, SequenceState, Sweep } from "../saves/save.ts";
 import { Sequence } from "../sequence/sequence.ts";
 import { STEP_MS } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";

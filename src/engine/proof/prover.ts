@@ -27,7 +27,7 @@ import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file
 import { freeDiskBytes } from "../../platform/resources.ts";
 import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
-import type { Save } from "../saves/save-file.ts";
+import type { Save } from "../saves/save.ts";
 import type { SaveStore } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";

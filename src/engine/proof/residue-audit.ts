@@ -18,7 +18,7 @@ import { assertIntact, withChecksum } from "../checksums.ts";
 import type { History } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { isZero, smallResidue } from "../integers/residue-bytes.ts";
-import type { AuditState, Save } from "../saves/save-file.ts";
+import type { AuditState, Save } from "../saves/save.ts";
 import { SaveStore } from "../saves/saves.ts";
 import { StageSave } from "../saves/stage-save.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";

@@ -7,7 +7,8 @@
 // after each block into a product for the Gerbicz error check.
 import { bigIntToBytes, bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
-import { type GerbiczState, type Point, type Save, InvalidSaveError } from "./save-file.ts";
+import { InvalidSaveError } from "./save-file.ts";
+import type { GerbiczState, Point, Save } from "./save.ts";
 
 const LL_MAGIC = 0x2c7330a8;
 const PRP_MAGIC = 0x87f2a91b;

@@ -8,7 +8,8 @@ import { EngineError, type TestKind } from "../engine.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { rename, rm } from "../../platform/retrying-files.ts";
-import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState } from "./save-file.ts";
+import { decodeSave, encodeSave, InvalidSaveError } from "./save-file.ts";
+import type { Save, SequenceState } from "./save.ts";
 
 /**
  * The result of a test that took less time than this is not worth a save, unless it is a prime: the test is simply

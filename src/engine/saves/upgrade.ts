@@ -7,7 +7,7 @@ import { renameSync } from "../../platform/retrying-files.ts";
 import { type Point, withChecksum } from "../checksums.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import { shiftsAgree } from "../sequence/shifts.ts";
-import type { Save, SequenceState } from "./save-file.ts";
+import type { Save, SequenceState } from "./save.ts";
 
 /** Pairing primes up to this bound would take centuries. */
 const MAX_PAIRED_PRIME = 2 ** 40;

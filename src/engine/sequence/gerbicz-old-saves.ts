@@ -5,7 +5,7 @@ import { DamagedStateError, withChecksum } from "../checksums.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
 import { bytesToBigInt } from "../integers/residue-bytes.ts";
-import type { Point } from "../saves/save-file.ts";
+import type { Point } from "../saves/save.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 
 /** The minimum size for comparing residues byte by byte. Shorter ones could resemble each other by chance. */

@@ -8,7 +8,7 @@ import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, lucasLehmerSymbol } from "../integers/half-gcd.ts";
 import { isZero } from "../integers/residue-bytes.ts";
-import type { Point } from "../saves/save-file.ts";
+import type { Point } from "../saves/save.ts";
 import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 

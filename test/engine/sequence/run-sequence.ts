@@ -2,7 +2,7 @@
 // instead of written.
 import { bytesToBigInt } from "../../../src/engine/integers/residue-bytes.ts";
 import type { History, TestProgress } from "../../../src/engine/engine.ts";
-import type { SequenceState } from "../../../src/engine/saves/save-file.ts";
+import type { SequenceState } from "../../../src/engine/saves/save.ts";
 import { LucasLehmer } from "../../../src/engine/sequence/lucas-lehmer.ts";
 import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import type { Sequence } from "../../../src/engine/sequence/sequence.ts";

@@ -5,7 +5,7 @@ import { describe, expect, it, vi } from "vitest";
 import type { TestProgress } from "../../../src/engine/engine.ts";
 import { bytesToBigInt, divideByNine } from "../../../src/engine/integers/residue-bytes.ts";
 import { isNative } from "../../../src/engine/kernel/variants.ts";
-import type { SequenceState } from "../../../src/engine/saves/save-file.ts";
+import type { SequenceState } from "../../../src/engine/saves/save.ts";
 import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
