@@ -3,7 +3,7 @@
 import type { FactorResult, FactorSearch, TestKind, TestResult } from "../engine/engine.ts";
 
 /** Returns the test result for an exponent that is 2 or composite, or undefined for an odd prime. */
-export function trivialTest(exponent: number, kind: TestKind = "LL"): TestResult | undefined {
+export function trivialTest(exponent: number, kind: TestKind = "PRP"): TestResult | undefined {
 	const factor = algebraicFactor(exponent);
 	if (factor !== null) return { exponent, prime: false, factor, seconds: 0 };
 	if (exponent !== 2) return undefined;

@@ -2,7 +2,7 @@
 // (check the proof that a PRP test was done correctly), and certify (do the squarings that GIMPS's server needs to
 // verify such a proof). Each prints its result as a GIMPS JSON line on stdout, and progress on stderr. All but verify
 // write save files, from which the same command resumes after an interruption.
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
 import { chooseDataDir, type DataDirChoice } from "../../control/host-folder.ts";
@@ -18,7 +18,8 @@ import type {
 	TestResult,
 	WorkOptions,
 } from "../../engine/engine.ts";
-import { hasBegun, hasBegunVerification } from "../../engine/saved-work.ts";
+import { residueFolder } from "../../engine/proof-power.ts";
+import { hasBegun, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import * as limits from "../../engine/limits.ts";
 import {
@@ -81,8 +82,7 @@ function withExponent(yargs: Argv) {
 const TEST_OPTIONS = {
 	...optionGroup("Test:", {
 		type: {
-			help: "ll (Lucas-Lehmer) or prp (probable prime, base 3)",
-			fallback: "ll",
+			help: "ll (Lucas-Lehmer), or prp (probable prime, base 3) with a proof; default: prp without a proof, but ll with --iterations or a Lucas-Lehmer save",
 			read: Object.assign(parseKind, { choices: ["ll", "prp"] }),
 		},
 		iterations: { help: "stop after this many squarings and print the residue", read: integer(1, 1e15 - 1) },
@@ -105,23 +105,28 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	describe: "Test whether 2^EXPONENT - 1 is prime",
 	builder: (yargs) => withExponent(yargs),
 	examples: [
-		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves, and rerunning resumes"],
-		["$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof"],
-		["$0 test 57885161 --iterations 1000 --json", "an interim residue, to compare with other programs"],
+		["$0 test 216091", "a probable-prime test with Gerbicz error checking; Ctrl-C saves, and rerunning resumes"],
+		["$0 test 110527 --type prp", "the same test, and its proof"],
+		["$0 test 57885161 --iterations 1000 --json", "an interim Lucas-Lehmer residue, to compare with other programs"],
 	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
-		const { type: kind, threads, nice, kernel } = config;
-		const dataDir = dataDirOfTask(config, (folder) => hasBegun(folder, exponent, kind.toLowerCase()));
+		const { type, threads, nice, kernel } = config;
+		const works = type === null ? ["ll", "prp"] : [type.toLowerCase()];
+		const dataDir = dataDirOfTask(config, (folder) => works.some((work) => hasBegun(folder, exponent, work)));
 
 		/** The iteration at which to stop, if only part of the test is wanted. */
 		const interim = config.iterations ?? undefined;
+		// Only PRP notices every wrong squaring.
+		const kind = type ?? (interim !== undefined || hasSave(dataDir, exponent, "LL") ? "LL" : "PRP");
 		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
 		if (interim !== undefined && interim > totalIterations) {
 			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: use a smaller number`);
 		}
 
-		const hasProof = kind === "PRP" && interim === undefined;
+		// A test that has begun with a proof keeps it, even if --type is omitted.
+		const hasProof =
+			kind === "PRP" && interim === undefined && (type !== null || existsSync(residueFolder(dataDir, exponent)));
 		if (!hasProof) {
 			const reason = "only a complete test with --type prp can have a proof";
 			if ((config["proof-power"] ?? 0) > 0) throw new UsageError(`--proof-power: ${reason}`);

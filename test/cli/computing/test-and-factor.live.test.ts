@@ -20,7 +20,8 @@ describe("the commands test and factor", () => {
 	it("prints a prime as a GIMPS JSON line", async () => {
 		const { code, out, stderr } = await gimpsNode(["test", "4423"]);
 		expect(code).toBe(0);
-		expect(JSON.parse(out)).toMatchObject({ status: "P", exponent: 4423, worktype: "LL", res64: "0000000000000000" });
+		expect(JSON.parse(out)).toMatchObject({ status: "P", exponent: 4423, worktype: "PRP-3" });
+		expect(JSON.parse(out)).not.toHaveProperty("proof");
 		expect(stderr).toContain("M4423 is prime, confirmed by a second run");
 	});
 
@@ -72,18 +73,25 @@ describe("the commands test and factor", () => {
 		expect(stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 
-	it("saves a test when interrupted, exits with 130, and continues with the same command", async () => {
-		const exponent = "1257787";
-		const first = await gimpsNode(["test", exponent], /iteration \d/);
-		expect(first.code).toBe(130);
-		expect(first.out).toBe("");
-		expect(first.stderr).toContain("the same command to resume");
-		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
+	it.each([
+		["1257787", [], "prp", false],
+		["1257827", ["--type", "ll"], "ll", false],
+		["1257829", ["--type", "prp", "--proof-power", "12"], "prp", true],
+	])(
+		"saves a test of %s %j when interrupted, and continues it without --type",
+		async (exponent, type, kind, hasProof) => {
+			const first = await gimpsNode(["test", exponent, ...type], /iteration \d/);
+			expect(first.code).toBe(130);
+			expect(first.out).toBe("");
+			expect(first.stderr).toContain("the same command to resume");
+			expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-${kind}.save`);
 
-		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
-		const second = await gimpsNode(["test", exponent], /iteration \d/);
-		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
-	});
+			const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
+			const second = await gimpsNode(["test", exponent], /iteration \d/);
+			expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+			expect(second.stderr.includes("a proof of power")).toBe(hasProof);
+		},
+	);
 
 	it("finds a factor, or prints that there is none", async () => {
 		const found = await gimpsNode(["factor", "60000359", "--bits", "30"]);
