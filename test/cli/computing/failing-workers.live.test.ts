@@ -71,6 +71,28 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		expect(isAlive(worker)).toBe(false);
 	});
 
+	it.for([
+		["SIGSTOP", false],
+		["SIGILL", true],
+	] as const)("that gets %s twice is replaced by a slower one: %s", async ([signal, isSlower]) => {
+		const dir = bed.folder();
+		writeFileSync(join(dir, "worktodo.txt"), "Test=3021377,99,1\n");
+		const command = bed.run(["work", "--dir", dir, "--throttle", "10"]);
+		const hasKernel = (id: number) =>
+			/kernels\/native/.test(attempt(() => readFileSync(`/proc/${id}/maps`, "utf8"), ""));
+		await command.printed("iteration ");
+		const wasNative = (await workersOf(command)).some(hasKernel);
+		for (let count = 1; count <= 2; count++) {
+			process.kill((await workersOf(command))[0]!, signal);
+			await until("it has died", () => command.stderr.split("process died").length > count);
+		}
+
+		const [worker] = await workersOf(command);
+		if (wasNative && !isSlower) await until("it loads a native kernel", () => hasKernel(worker!));
+		expect(command.stderr.includes("slower but safer code")).toBe(isSlower);
+		await command.end("SIGTERM");
+	});
+
 	it("that hangs is replaced by work, which reports it", async () => {
 		const dir = bed.folder();
 		writeFileSync(join(dir, "worktodo.txt"), "Test=86249,70,1\n");
