@@ -153,15 +153,16 @@ async function copyResidues({ folder, dataDir, log }: ImportOptions, name: strin
 		exponent,
 		power: usablePower(save),
 		resumedAt: 0,
+		keepsPower: true,
 		onWarning: log,
 	});
 	let count = 0;
 	for await (const { point, residue } of storedResidues(folder, name, save)) {
 		store.add(point, residue);
+		await store.flush();
 		count++;
 	}
 
-	await store.flush();
 	return count;
 }
 

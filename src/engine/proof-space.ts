@@ -4,12 +4,24 @@
 //
 // A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it can resume, and
 // 2^power for its proof, with which others can verify the result quickly.
+import { readdirSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../common/attempt.ts";
+import { sum } from "../common/sum.ts";
 import { freeDiskBytes } from "../platform/resources.ts";
+import { ensureFolder } from "../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../platform/write-fence.ts";
-import { powerWithin, proofFileBytes, residueDiskBytes, residueFolder } from "./proof-power.ts";
+import {
+	defaultPower,
+	MIN_ACCEPTED_POWER,
+	powerWithin,
+	proofFileBytes,
+	residueDiskBytes,
+	residueFolder,
+} from "./proof-power.ts";
+import { allowedPower, lastStoredIteration } from "./proof/residue-store.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
@@ -38,7 +50,8 @@ interface PlanRequest extends ProofSpaceRequest {
 }
 
 /**
- * Makes planProof() wait while the disk is unreachable or full, instead of planning a months-long test without a proof.
+ * Set for a proof that is needed. planProof() then waits while the disk is unreachable, or too full for a proof that
+ * GIMPS accepts. A test in progress keeps its power.
  */
 export interface Patience {
 	readonly signal: AbortSignal | undefined;
@@ -56,21 +69,17 @@ interface ProofPlan {
  * plan, so that other jobs on the disk can allow for it.
  */
 export async function planProof(request: PlanRequest, freeBytesOf = freeDiskBytes): Promise<ProofPlan> {
-	const { dataDir, wanted, maxBytes, patience } = request;
-	if (patience === undefined || wanted === 0 || maxBytes === 0) return planNow(request, freeBytesOf);
-
-	const { signal, onWait } = patience;
-	const measureDisk = (): Promise<number> => freeBytesOf(dataDir).finally(() => checkFences(dataDir));
-	for (let isFirstLook = true; ; isFirstLook = false) {
-		const freeBytes = await retryAfterOutage(dataDir, signal, measureDisk);
-		if (!(await isFull(request, freeBytes))) return planNow(request, () => Promise.resolve(freeBytes));
-		if (isFirstLook) onWait("the disk is full: the test waits until there is room for its proof");
-		await sleep(FULL_DISK_POLL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
-	}
+	const { dataDir, exponent, workers, wanted, maxBytes, patience } = request;
+	const diskBytes = await (patience === undefined
+		? shareOfDisk(request, freeBytesOf)
+		: awaitSpace(request, patience, freeBytesOf));
+	const power = powerWithin(exponent, wanted, Math.min(maxBytes, diskBytes));
+	storePlan(dataDir, { exponent, bytes: bytesOfProof(exponent, power) }, workers);
+	return { power, diskBytes: Math.min(maxBytes, diskBytes) };
 }
 
-async function planNow(request: PlanRequest, freeBytesOf: typeof freeDiskBytes): Promise<ProofPlan> {
-	const { dataDir, exponent, workers, wanted, maxBytes } = request;
+async function shareOfDisk(request: ProofSpaceRequest, freeBytesOf: typeof freeDiskBytes): Promise<number> {
+	const { dataDir, exponent } = request;
 	const { unplanned, ownPart, isShared } = await freeSpace(dataDir, freeBytesOf);
 	const share = await proofSpace(request, () => Promise.resolve(ownPart));
 
@@ -78,16 +87,60 @@ async function planNow(request: PlanRequest, freeBytesOf: typeof freeDiskBytes):
 	// power.
 	const earlier = readPlans(dataDir).find((plan) => plan.exponent === exponent);
 	const isKept = isShared && earlier !== undefined && (await bytesToCome(dataDir, earlier)) <= unplanned;
-	const diskBytes = Math.min(maxBytes, Math.max(share, isKept ? earlier.bytes : 0));
-	const power = powerWithin(exponent, wanted, diskBytes);
-	storePlan(dataDir, { exponent, bytes: bytesOfProof(exponent, power) }, workers);
-	return { power, diskBytes };
+	return Math.max(share, isKept ? earlier.bytes : 0);
 }
 
-/** Whether the disk has no room even for the saves of a new test and its smallest proof. */
-async function isFull({ dataDir, exponent }: ProofSpaceRequest, freeBytes: number): Promise<boolean> {
-	const isBegun = (await namesIn(residueFolder(dataDir, exponent))).length > 0;
-	return MAX_SHARE_OF_SPACE * freeBytes <= (isBegun ? 0 : bytesOfSaves(exponent) + bytesOfProof(exponent, 1));
+/** Returns the bytes that a needed proof may use, as soon as they are enough. */
+async function awaitSpace(
+	request: PlanRequest,
+	patience: Patience,
+	freeBytesOf: typeof freeDiskBytes,
+): Promise<number> {
+	const { dataDir, exponent, wanted, maxBytes } = request;
+	const { signal, onWait } = patience;
+	const measureDisk = (): Promise<number> => freeBytesOf(dataDir).finally(() => checkFences(dataDir));
+
+	for (let isFirstLook = true; ; isFirstLook = false) {
+		const freeBytes = await retryAfterOutage(dataDir, signal, measureDisk);
+		const measured = (): Promise<number> => Promise.resolve(freeBytes);
+		const share = await shareOfDisk(request, measured);
+
+		const begunPower = storedPower(dataDir, exponent, wanted);
+		const leastPower = powerWithin(exponent, begunPower || Math.min(wanted, MIN_ACCEPTED_POWER), maxBytes);
+		const least = bytesOfProof(exponent, leastPower);
+		if (share >= least || begunPower > 0) return Math.max(share, least);
+		if (claimSpace(request, leastPower, (await freeSpace(dataDir, measured)).unplanned)) return least;
+
+		if (isFirstLook) onWait("the disk is full: the test waits until there is room for its proof");
+		await sleep(FULL_DISK_POLL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
+	}
+}
+
+/** The power, at most `wanted`, for which a test in progress stores its residues; 0 if it has none. */
+function storedPower(dataDir: string, exponent: number, wanted: number): number {
+	const folder = residueFolder(dataDir, exponent);
+	const last = lastStoredIteration(folder);
+	return last === 0 ? 0 : allowedPower(folder, exponent, last, wanted);
+}
+
+/**
+ * Takes more than an equal share of the disk, if that still lets the other workers' tests finish. With room for one of
+ * two tests, one then runs and the other waits, instead of both waiting or both getting stuck halfway. The claim is the
+ * test's folder for residues. This is synchronous, so that no two workers claim the same space.
+ */
+function claimSpace({ dataDir, exponent, workers }: ProofSpaceRequest, power: number, freeBytes: number): boolean {
+	const names = attempt(() => readdirSync(testsFolder(dataDir)), []);
+	const others = names.flatMap((name) => /^M(\d+)-prp-residues$/.exec(name)?.[1] ?? []).map(Number);
+	const toCome = (other: number): number => {
+		const written = readdirSync(residueFolder(dataDir, other)).length * Math.ceil(other / 8);
+		return Math.max(0, bytesOfTest(other, storedPower(dataDir, other, defaultPower(other)) || power) - written);
+	};
+	const claimed = others.filter((other) => other !== exponent).map((other) => attempt(() => toCome(other), 0));
+	const ofOtherWorkers = sum(claimed.toSorted((a, b) => b - a).slice(0, workers - 1));
+	if (MAX_SHARE_OF_SPACE * freeBytes < ofOtherWorkers + bytesOfTest(exponent, power)) return false;
+
+	ensureFolder(residueFolder(dataDir, exponent));
+	return true;
 }
 
 /** The free bytes that no other job has reserved, and the part of them that this job may use. */
@@ -132,7 +185,7 @@ export async function proofSpace(
 	// Assume that the most recently written residue folders belong to the other workers' running tests, and the rest to
 	// stopped tests.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
-	const heldByOthers = running.reduce((sum, { bytes }) => sum + bytes, 0);
+	const heldByOthers = sum(running.map(({ bytes }) => bytes));
 	const equalShare = (free + own + heldByOthers) / workers;
 	const atLeast = Math.max(0, own + free / workers);
 	const atMost = own + free;
@@ -170,7 +223,7 @@ function bytesOfProof(exponent: number, power: number): number {
 
 async function bytesIn(folders: readonly string[]): Promise<number> {
 	const sizes = await Promise.all(folders.map(measure));
-	return sizes.reduce((sum, { bytes }) => sum + bytes, 0);
+	return sum(sizes.map(({ bytes }) => bytes));
 }
 
 export function bytesOfSaves(exponent: number): number {
@@ -200,7 +253,7 @@ async function measure(folder: string): Promise<{ readonly bytes: number; readon
 	const found = await Promise.all(names.map((name) => stat(join(folder, name)).catch(() => undefined)));
 	const files = found.filter((file) => file !== undefined);
 	return {
-		bytes: files.reduce((sum, { size }) => sum + size, 0),
+		bytes: sum(files.map(({ size }) => size)),
 		changedAt: Math.max(0, ...files.map(({ mtimeMs }) => mtimeMs)),
 	};
 }

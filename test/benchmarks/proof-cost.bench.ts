@@ -1,7 +1,7 @@
 // Measures what a proof adds to a PRP test: storing its residues, building it and verifying it.
 // Prints each part in seconds, in squarings and as a share of the test. It measures processor time,
 // because the machine may be shared.
-// Usage: node test/benchmarks/proof-cost.bench.ts [EXPONENT [POWER]]
+// Usage: npm run benchmark -- proof-cost [EXPONENT [POWER]]
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -44,6 +44,10 @@ for (const point of points) {
 		// A real test rotates the residue to remove its shift, so that cost is included.
 		store.add(point, rotateBytes(squarer.readBytes(), 0, exponent));
 	});
+	const before = process.cpuUsage();
+	await store.write();
+	const { user, system } = process.cpuUsage(before);
+	storingSeconds += (user + system) / 1e6;
 }
 print(`${exponent} squarings, ${squarer.kernel}, length ${squarer.transformLength}: ${squaringSeconds.toFixed(1)} s`);
 printCost("storing", storingSeconds);

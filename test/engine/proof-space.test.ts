@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { powerWithin, residueDiskBytes, residueFolder } from "../../src/engine/proof-power.ts";
 import { planProof, programFolder, proofSpace } from "../../src/engine/proof-space.ts";
+import { proofPoints } from "../../src/engine/proof/residue-store.ts";
 
 const GB = 1e9;
 const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;
@@ -55,6 +56,36 @@ it("a new test does not count on space that other tests hold", async () => {
 	expect(await powerOf(EXPONENTS[0], 2, 4 * GB)).toBe(7);
 	expect(await powerOf(EXPONENTS[0], 1, 4 * GB)).toBe(7);
 	expect(await powerOf(EXPONENTS[0], 2, 0)).toBe(0);
+});
+
+describe("a needed proof", () => {
+	/** Returns the power, or "waits". */
+	async function plan(exponent: number, workers: number, freeBytes: number): Promise<number | "waits"> {
+		const waiting = new AbortController();
+		const patience = { signal: waiting.signal, onWait: () => waiting.abort("waits") };
+		const request = { dataDir, exponent, workers, wanted: 9, maxBytes: 11 * GB, patience };
+		return planProof(request, () => Promise.resolve(freeBytes)).then(
+			({ power }) => power,
+			(reason) => reason,
+		);
+	}
+
+	it("waits rather than start below the power that GIMPS accepts", async () => {
+		expect(await plan(EXPONENTS[0], 1, 0.9 * GB)).toBe("waits");
+		expect(await plan(EXPONENTS[0], 1, 1.2 * GB)).toBe(5);
+	});
+
+	it("starts on as many workers as the disk has room for", async () => {
+		const plans = await Promise.all(EXPONENTS.map((exponent) => plan(exponent, 4, 2.5 * GB)));
+		expect(plans.toSorted()).toEqual([5, 5, "waits", "waits"]);
+	});
+
+	it("keeps the power of its stored residues after a restart on a full disk", async () => {
+		const folder = residueFolder(dataDir, EXPONENTS[0]);
+		mkdirSync(folder, { recursive: true });
+		for (const point of proofPoints(EXPONENTS[0], 8).slice(0, 20)) writeFileSync(join(folder, `${point}.residue`), "");
+		expect(await plan(EXPONENTS[0], 1, 0)).toBe(8);
+	});
 });
 
 describe.for(["node-N", "work-N/gimps-data"])("jobs in the folders %s", (pattern) => {

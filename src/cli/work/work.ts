@@ -50,11 +50,11 @@ interface Problems {
 	/** The latest engine message about a failed save since the current pause began. */
 	unsaved: string | undefined;
 	readonly failures: Failures;
-	/** The exponents of the tests that need disk space, either to start or to write their proof. */
+	/** The exponents of the tests that need disk space, to start, to go on or to write their proof. */
 	readonly waitingForDisk: Set<number>;
 }
 
-/** The engine's message when a finished test has no space for its proof. */
+/** The engine's message when a test has no space for its proof. */
 const PROOF_WAITS_FOR_DISK = /^M(\d+): .*disk is full.*\bwait/;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
@@ -99,7 +99,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
 		if (kind === "process-died") problems.failures.set("A computation", { at: performance.now(), cause: line });
 
-		const waiting = kind === undefined ? PROOF_WAITS_FOR_DISK.exec(line) : null;
+		const waiting = PROOF_WAITS_FOR_DISK.exec(line);
 		if (waiting !== null) problems.waitingForDisk.add(Number(waiting[1]));
 		progress.log(line);
 	};
@@ -183,6 +183,7 @@ async function work(
 		signal,
 		log,
 		onProgress: (worker, step) => {
+			waitingForDisk.delete(step.exponent);
 			progress.show(worker, step);
 			writeMlucasProgress(dir, step);
 			client?.onProgress(step.exponent);
@@ -403,8 +404,6 @@ async function proofFor(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS does not use proofs below power ${MIN_ACCEPTED_POWER}`}`,
 	);
 
-	// On a full disk, wait for space to write the proof. Recording the result without it would delete the saves needed to
-	// build it.
 	return proof && { ...proof, waitsForDiskSpace: true };
 }
 

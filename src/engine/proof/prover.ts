@@ -1,10 +1,10 @@
 // Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating
 // the test. During the test, 2^power intermediate values ("residues") are stored on disk. At the end, the proof is
 // built from them (build-proof.ts), verified, and moved to its final place. A damaged residue is computed again. If too
-// many were lost or the disk is full, the proof gets a lower "power": it then needs fewer residues, but takes longer to
-// verify. After other disk errors, the prover retries for a while. If no proof can be made, that is logged and the test
-// still has its result. But if a proof is made and fails, the test has no result until residue-audit.ts has found the
-// error. It also has no result if the proof's check stays inconclusive.
+// many were lost, the proof gets a lower "power": it then needs fewer residues, but takes longer to verify. A full disk
+// has the same effect, unless the proof waits for space. After other disk errors, the prover retries for a while. If no
+// proof can be made, that is logged and the test still has its result. But if a proof is made and fails, the test has
+// no result until residue-audit.ts has found the error. It also has no result if the proof's check stays inconclusive.
 import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -143,8 +143,7 @@ export class Prover {
 		let isWaiting = false;
 		let retryMs = FIRST_RETRY_MS;
 
-		// Retry loop. If the disk is full, first lower the proof power to free space, and then wait for space if the caller
-		// allows it. Otherwise retry with exponential backoff.
+		// On a full disk, wait or lower the power. Retry after other errors, with exponential backoff.
 		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
@@ -187,8 +186,15 @@ export class Prover {
 	}
 
 	#openStore(resumedAt: number): ResidueStore {
-		const { power } = this.#options;
-		return new ResidueStore({ ...this.#context, folder: this.#folder, exponent: this.#exponent, power, resumedAt });
+		const { power, waitsForDiskSpace: keepsPower } = this.#options;
+		return new ResidueStore({
+			...this.#context,
+			folder: this.#folder,
+			exponent: this.#exponent,
+			power,
+			resumedAt,
+			keepsPower,
+		});
 	}
 
 	/**
@@ -310,20 +316,18 @@ export class Prover {
 	async #findEarlierProof(result: ResidueResult): Promise<ProofSummary | undefined> {
 		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
-		if (existing === undefined) {
-			checkFences(this.#folder);
-			return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
+		if (existing !== undefined) {
+			const verdict = await verifyProof(existing, this.#context);
+			const isSameNumber = verdict.number === numberName(this.#exponent, result.knownFactors) && verdict.base === 3;
+			if (isSameNumber && verdict.refusal === null) {
+				assertSameResult(verdict, result);
+				return verdict.proof;
+			}
+			this.#log(`${existing} does not contain a proof of this test`);
 		}
 
-		const verdict = await verifyProof(existing, this.#context);
-		const isValid =
-			verdict.number === numberName(this.#exponent, result.knownFactors) &&
-			verdict.base === 3 &&
-			verdict.refusal === null;
-		if (!isValid) return this.#log(`${existing} does not contain a proof of this test`);
-		assertSameResult(verdict, result);
-
-		return verdict.proof;
+		checkFences(this.#folder);
+		return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
 	}
 
 	/** The path of a proof of this power. A suffix with the requested power, such as "-8.proof", is adjusted to match. */

@@ -59,8 +59,8 @@ export class ResidueAudit {
 		const { onWarning } = this.#context;
 		while (save.state.audit !== undefined) {
 			save = await this.#step(save, save.state.audit);
-			await this.#residues.flush();
-			const refusal = await explainIfRefused(store.write(save));
+			await this.#residues.write();
+			const refusal = (await explainIfRefused(this.#residues.flush())) ?? (await explainIfRefused(store.write(save)));
 			if (refusal !== undefined) onWarning(`M${this.#exponent}: cannot save: ${refusal}`, "save-failed");
 		}
 		return save;

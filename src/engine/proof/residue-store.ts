@@ -2,27 +2,27 @@
 // iterations given by proofPoints(), each in its own file. They are read for the proof, and by residue-audit.ts. If the
 // test rolls back after an error or a crash, it simply overwrites the later files.
 //
-// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the proof's power
-// is lowered by one. That proof needs only every second residue, so half of the files are freed.
+// If the disk is full or cannot be written, a test whose proof is needed waits. Any other keeps a few residues in memory.
+// If that is not enough, its proof's power is lowered by one, which needs only every second residue.
 import { hash } from "node:crypto";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { readIfPresent, removeAtomically } from "../../platform/atomic-file.ts";
 import { sync } from "../../platform/fsync.ts";
 import { attempt } from "../../common/attempt.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { ensureFolder, open, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, rm, rmSync, writeFile } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 import { upgradeResidues } from "../saves/upgrade.ts";
 
 /** How many residues may be held in memory while they cannot be written to disk. Each takes up to 50 MB. */
 const MAX_PENDING = 8;
-/**
- * The memory limit for pending residues while the disk is unreachable. Lowering the power would not help then, so more
- * than MAX_PENDING small residues may wait.
- */
+/** The memory limit for pending residues while the disk is unreachable. Small ones may exceed MAX_PENDING. */
 const MAX_PENDING_BYTES = MAX_PENDING * 35e6;
+const RETRY_MS = 1_000;
 
 interface ResidueStoreOptions {
 	readonly folder: string;
@@ -32,10 +32,9 @@ interface ResidueStoreOptions {
 	readonly resumedAt: number;
 	/** Called with one line for the user, once for each problem. */
 	readonly onWarning: OnWarning;
-	/**
-	 * Signals that the test is stopping. flush() then warns about residues that it cannot write, because they will be
-	 * lost.
-	 */
+	/** If set, a failing write never lowers the power: write() waits, and flush() rejects. */
+	readonly keepsPower?: boolean | undefined;
+	/** Signals that the test is stopping. */
 	readonly signal?: AbortSignal;
 }
 
@@ -48,6 +47,7 @@ export class ResidueStore {
 	readonly #unsynced = new Set<number>();
 	/** The contents of files that have not been written yet, by iteration. */
 	readonly #pending = new Map<number, Buffer>();
+	#hasNewResidues = false;
 	/** Why the last write failed, or undefined if it succeeded. */
 	#writeError: Error | undefined;
 
@@ -55,9 +55,7 @@ export class ResidueStore {
 		this.#options = options;
 		attempt(() => upgradeResidues(options.folder), undefined);
 
-		let { power } = options;
-		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
-		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
+		const power = allowedPower(options.folder, options.exponent, options.resumedAt, options.power);
 
 		// An unreachable disk makes all files look missing, so rule that out before lowering the power.
 		if (power < options.power) checkFences(options.folder);
@@ -83,27 +81,40 @@ export class ResidueStore {
 		return this.#points.find((point) => point > iteration) ?? Number.POSITIVE_INFINITY;
 	}
 
-	/** Stores a residue, little-endian. After a rollback, this may be called again for the same iteration. */
+	/** Takes a residue, little-endian, for the next write(). After a rollback, an iteration may be added again. */
 	add(iteration: number, bytes: Uint8Array): void {
 		this.#pending.set(iteration, Buffer.concat([bytes, hash("sha256", bytes, "buffer")]));
-		this.#writePending();
-		const fitsInMemory = this.#pending.size * bytes.length <= MAX_PENDING_BYTES;
-		if (this.#writeError !== undefined && isOutage(this.#writeError, this.folder) && fitsInMemory) return;
-		// Lower the proof power until few enough unwritten residues remain in memory. The loop terminates because power 3
-		// needs only 8 (MAX_PENDING) residues in total.
-		while (this.#pending.size > MAX_PENDING) {
-			this.#lowerPower("residues cannot be written");
-			this.#writePending();
+		this.#hasNewResidues = true;
+	}
+
+	/** Writes the added residues, and resolves when the test may go on or is stopping. */
+	async write(): Promise<void> {
+		if (!this.#hasNewResidues) return;
+		this.#hasNewResidues = false;
+
+		const { exponent, keepsPower, signal } = this.#options;
+		const fitsInMemory = (this.#pending.size * exponent) / 8 <= MAX_PENDING_BYTES;
+		for (;;) {
+			await this.#writePending();
+			if (this.#writeError === undefined) return;
+			if (signal?.aborted === true || (fitsInMemory && isOutage(this.#writeError, this.folder))) return;
+
+			if (keepsPower === true) await sleep(RETRY_MS, undefined, { signal }).catch(() => {});
+			// This ends, because power 3 needs only 8 (MAX_PENDING) residues in total.
+			else if (this.#pending.size > MAX_PENDING) this.#lowerPower("residues cannot be written");
+			else return;
 		}
 	}
 
-	/** Makes the residues received so far survive a power failure, except for those that still cannot be written. */
+	/** Makes the residues added so far survive a power failure, except for those that still cannot be written. */
 	async flush(): Promise<void> {
-		this.#writePending();
-		// On a full disk, lower the proof power to make room. A residue held only in memory would be lost at the next stop,
-		// which may cost the whole proof.
-		while (isDiskFull(this.#writeError) && this.makeRoom()) this.#writePending();
-		const { exponent, signal, onWarning } = this.#options;
+		const { exponent, keepsPower, signal, onWarning } = this.#options;
+		await this.#writePending();
+		// A save must not get ahead of the residues, because a test that resumed from it would never write them.
+		if (keepsPower === true && this.#writeError !== undefined) throw this.#writeError;
+
+		// A residue that is held only in memory would be lost at the next stop, which may cost the whole proof.
+		while (isDiskFull(this.#writeError) && this.makeRoom()) await this.#writePending();
 		if (signal?.aborted === true && this.#writeError !== undefined) {
 			const reason = explainFileError(this.#writeError);
 			onWarning(`M${exponent}: cannot save the residues for its proof: ${reason}`, "save-failed");
@@ -121,7 +132,7 @@ export class ResidueStore {
 
 	/** Lowers the proof power by one if that frees disk space. Returns whether it did. */
 	makeRoom(): boolean {
-		if (this.#power <= 1) return false;
+		if (this.#power <= 1 || this.#options.keepsPower === true) return false;
 		const kept = new Set(proofPoints(this.#options.exponent, this.#power - 1));
 		if (!this.#points.some((point) => !kept.has(point) && existsSync(this.#path(point)))) return false;
 		this.#lowerPower("the disk is full");
@@ -181,25 +192,28 @@ export class ResidueStore {
 		}
 	}
 
-	#writePending(): void {
-		const { folder, exponent, onWarning } = this.#options;
+	async #writePending(): Promise<void> {
+		const { folder, exponent, keepsPower, onWarning } = this.#options;
 		for (const [iteration, content] of this.#pending) {
 			const path = this.#path(iteration);
 			try {
 				ensureFolder(folder);
 				// Unlink a hard link first: after adoptTest(), overwriting it would change another node's file.
-				if (existsSync(path) && statSync(path).nlink > 1) rmSync(path);
+				const old = await stat(path).catch(() => undefined);
+				if (old !== undefined && old.nlink > 1) await rm(path);
 				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
-				writeFileSync(path, content);
+				await writeFile(path, content);
 			} catch (error) {
 				if (!isSystemError(error)) throw error;
 
 				// Removes the incomplete file, which would waste space.
-				attempt(() => rmSync(path, { force: true }), undefined);
+				await rm(path, { force: true }).catch(() => {});
 				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
-				if (this.#writeError === undefined) {
-					onWarning(`M${exponent}: ${reason}: keeping the proof residues in memory for now`, "save-failed");
-				}
+				const waits = keepsPower === true && !isOutage(error, folder);
+				const remedy = waits
+					? "the test waits until there is room for its proof"
+					: "keeping the proof residues in memory for now";
+				if (this.#writeError === undefined) onWarning(`M${exponent}: ${reason}: ${remedy}`, "save-failed");
 
 				this.#writeError = error;
 				return;
@@ -218,8 +232,20 @@ export class ResidueStore {
 
 /** The highest iteration whose residue is in the folder, or 0. */
 export function lastStoredIteration(folder: string): number {
+	return Math.max(0, ...storedIterations(folder));
+}
+
+/** The highest power up to `maxPower` for which the folder has all residues up to this iteration. */
+export function allowedPower(folder: string, exponent: number, iteration: number, maxPower: number): number {
+	const stored = new Set(storedIterations(folder));
+	let power = maxPower;
+	while (power > 0 && proofPoints(exponent, power).some((point) => point <= iteration && !stored.has(point))) power--;
+	return power;
+}
+
+function storedIterations(folder: string): number[] {
 	const names = attempt(() => readdirSync(folder), []).filter((name) => name.endsWith(".residue"));
-	return Math.max(0, ...names.map((name) => Number.parseInt(name, 10) || 0));
+	return names.map((name) => Number.parseInt(name, 10) || 0);
 }
 
 /**

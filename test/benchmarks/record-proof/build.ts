@@ -95,7 +95,10 @@ function unverifiedPath(exponent: number, dataDir: string): string {
 async function makeUpTest({ exponent, power }: MadeUpProof, dataDir: string): Promise<void> {
 	const folder = residueFolder(dataDir, exponent);
 	const residues = new ResidueStore({ folder, exponent, power, resumedAt: 0, onWarning: console.error });
-	for (const iteration of residues.points) residues.add(iteration, randomResidue(exponent));
+	for (const iteration of residues.points) {
+		residues.add(iteration, randomResidue(exponent));
+		await residues.write();
+	}
 
 	const final = withChecksum({ iteration: exponent, shift: 0, residue: (await residues.read(exponent))! });
 	const gerbicz = { block: gerbiczBlockLength(exponent), product: final.residue, checkDue: false, final };

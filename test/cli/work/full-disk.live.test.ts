@@ -1,7 +1,7 @@
-// PRP tests on a disk that fills up: the proof gets a lower power, or else the result waits,
-// because the proof could not be made later.
+// PRP tests on a disk that fills up: a needed proof waits, and any other gets a lower power.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import { globSync, readFileSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
@@ -49,7 +49,6 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
 
 	try {
-		// At this power there are so few residues that all of them fit into memory.
 		await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
 		disk.fill();
 		child.stdin.write("\n");
@@ -68,7 +67,9 @@ it("a result waits until there is disk space for its proof", { tags: "long" }, a
 	}
 });
 
-it("a test frees its own residues if another program fills the disk for good", async ({ skip }) => {
+it("a test whose proof is not needed frees its residues if another program fills the disk for good", async ({
+	skip,
+}) => {
 	skip(obstacle !== undefined, obstacle);
 	const folder = temporaryFolder();
 	const disk = await SmallDisk.open(folder, 1_024);
@@ -88,7 +89,7 @@ it("a test frees its own residues if another program fills the disk for good", a
 			left = Infinity;
 			spawnSync("cp", ["/dev/zero", dataDir + "/filler"]);
 		};
-		const proof = { power: 6, file: dataDir + "/30011-6.proof", waitsForDiskSpace: true };
+		const proof = { power: 6, file: dataDir + "/30011-6.proof" };
 		const factoring = { costs: new CostModel() };
 		const context = { dataDir, squarers, factoring, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
 		const result = await new ExponentTest({ exponent: 30_011, kind: "PRP", factorFirst: false, proof }, context).test();
@@ -104,6 +105,56 @@ it("a test frees its own residues if another program fills the disk for good", a
 		await disk.close();
 	}
 });
+
+it(
+	"the proof keeps its power if the disk is full at the start, halfway and at a restart",
+	{ tags: "long" },
+	async ({ skip, onTestFinished }) => {
+		skip(obstacle !== undefined, obstacle);
+		const folder = temporaryFolder();
+		const disk = await SmallDisk.open(folder, 8_192);
+		onTestFinished(() => disk.close());
+		const outside = (path: string): string => `${disk.folderFromOutside}/${path}`;
+		const residues = () => globSync(outside("gimps-data/tests/*/*.residue"));
+		const start = () => {
+			const [nsenter, ...args] = disk.program;
+			const options = "--exit-when-done --nice 0 --throttle 10 --proof-power 6".split(" ");
+			const child = spawn(nsenter, [...args, process.execPath, CLI, "work", "--dir", folder, ...options]);
+			onTestFinished(() => void child.kill());
+			let stderr = "";
+			child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+			return { child, ended: once(child, "close"), waits: () => stderr.split("the test waits until").length - 1 };
+		};
+
+		// This leaves room for a proof of power 4 at most.
+		writeFileSync(outside("worktodo.txt"), "PRP=1,2,110527,-1,99,0\n");
+		const leaveFree = (kib: number): void => {
+			const { bavail, bsize } = statfsSync(outside(""));
+			writeFileSync(outside("download"), Buffer.alloc(Math.max(0, bavail * bsize - 1_024 * kib)), { flag: "a" });
+		};
+		leaveFree(640);
+		const first = start();
+		await until("it waits at the start", () => first.waits() === 1);
+		rmSync(outside("download"));
+
+		await until("it stores residues", () => residues().length >= 4);
+		disk.fill();
+		await until("it waits halfway", () => first.waits() === 2);
+		first.child.kill();
+		await first.ended;
+		const stored = residues();
+
+		disk.empty();
+		leaveFree(200);
+		const second = start();
+		await until("it waits after the restart", () => second.waits() >= 1);
+		expect(residues()).toEqual(expect.arrayContaining(stored));
+
+		rmSync(outside("download"));
+		expect(await second.ended).toEqual([0, null]);
+		expect(JSON.parse(readFileSync(outside("results.json.txt"), "utf8"))).toMatchObject({ proof: { power: 6 } });
+	},
+);
 
 it("a full disk still takes the marker of leave", async ({ skip }) => {
 	skip(obstacle !== undefined, obstacle);

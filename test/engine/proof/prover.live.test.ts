@@ -196,8 +196,8 @@ describe("a proof that the engine makes", () => {
 			const result = await testWithProof(11_213, 5, { onWarning: (line) => lines.push(line), name: "11213-5.proof" });
 			expect(result).not.toHaveProperty("proof");
 
-			const [first, ...others] = lines;
-			expect(first).toContain("no proof");
+			const others = lines.filter((line) => !line.includes("no proof"));
+			expect(lines).toHaveLength(others.length + 1);
 			expect(others).toEqual(hasOther ? [expect.stringContaining("11213-4.proof does not contain")] : []);
 		}
 	});
@@ -251,6 +251,7 @@ describe("the stored residues", () => {
 		});
 		const points = proofPoints(127, 3);
 		for (const point of points.slice(0, 3)) store.add(point, bigIntToBytes(powerResidue(127, point), 16));
+		await store.write();
 		expect(await store.read(points[0]!)).toEqual(
 			encodeProof({ header: "", residues: [powerResidue(127, points[0]!)], bytes: 16 }),
 		);
@@ -293,6 +294,7 @@ describe("the stored residues", () => {
 
 		for (const point of points.slice(0, 2)) {
 			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
+			await store.write();
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
 			if (point === points[0]) disk.empty();
 		}
@@ -317,19 +319,20 @@ describe("the stored residues", () => {
 			resumedAt: 0,
 			onWarning: (line) => lines.push(line),
 		});
-		const addUpTo = (last: number, from: number): void => {
+		const addUpTo = async (last: number, from: number) => {
 			for (let at = store.nextIteration(from); at <= last; at = store.nextIteration(at)) {
 				store.add(at, new Uint8Array(160).fill(at));
+				await store.write();
 			}
 		};
 
-		addUpTo(320, 0);
+		await addUpTo(320, 0);
 		await store.flush();
 		expect(store.power).toBe(5);
 
-		addUpTo(640, 320);
+		await addUpTo(640, 320);
 		await rm(folder);
-		addUpTo(1_279, 640);
+		await addUpTo(1_279, 640);
 		expect(store.power).toBe(4);
 		expect((await readdir(folder)).toSorted()).toEqual(
 			proofPoints(1_279, 4)
@@ -345,6 +348,7 @@ describe("the stored residues", () => {
 		expect(store.makeRoom(), "there is nothing to free yet").toBe(false);
 
 		for (const point of proofPoints(127, 4)) store.add(point, new Uint8Array(16));
+		await store.write();
 		expect(store.makeRoom()).toBe(true);
 		expect(store.power).toBe(3);
 		expect(await readdir(options.folder)).toHaveLength(8);

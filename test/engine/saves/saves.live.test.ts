@@ -20,7 +20,7 @@ const obstacle = diskSkipReason();
 function save(iteration: number, seconds = 1.5): Save {
 	const residue = (at: number) => residueBytes(powerResidue(EXPONENT, at), EXPONENT);
 	const point = (at: number) => withChecksum({ iteration: at, shift: at % EXPONENT, residue: residue(at) });
-	const gerbicz = { block: 20, product: residue(7), final: point(EXPONENT) };
+	const gerbicz = { block: 20, product: residue(7), checkDue: false, final: point(EXPONENT) };
 	const state = {
 		kind: "PRP",
 		exponent: EXPONENT,
