@@ -73,7 +73,7 @@ async function copyLists(shared: string, own: string): Promise<void> {
 
 	if (stampOf(shared) !== stamp) throw new Error("another machine is changing them");
 	const source = cleanup.adopt(new KnownStore(temporary), (store) => store.close());
-	const target = cleanup.adopt(new KnownStore(own), (store) => store.close());
+	const target = cleanup.adopt(await KnownStore.open(own), (store) => store.close());
 
 	// The files also change when a node notes what it has published, which is no reason to import them again.
 	const latest = source.imports().at(-1);

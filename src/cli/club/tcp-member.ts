@@ -68,7 +68,7 @@ export function memberId(key: string, { advertise, port, given }: NodeConfig): n
 	return MIN_MEMBER_ID + hash.digest().readUIntBE(0, 5);
 }
 
-/** Renames the folder left by earlier versions of `join`, which named it after a random twelve-digit id. */
+/** Converts an old format, in which a member's folder is named after a random twelve-digit id. */
 export function adoptFolderOfRandomId({ "data-dir": dataDir, port, id, join: network }: NodeConfig): void {
 	const folder = join(dataDir, `node-${port}`);
 	if (id !== null || network !== null || existsSync(folder)) return;

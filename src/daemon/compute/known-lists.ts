@@ -82,7 +82,9 @@ export class KnownLists {
 			if (this.#store?.isDeleted === true) this.#forgetLists();
 			if (this.#isStopped || (this.#store === null && !KnownStore.existsIn(dataDir))) return;
 
-			this.#store ??= new KnownStore(dataDir);
+			this.#store ??= await KnownStore.open(dataDir);
+			if (this.#stopping.signal.aborted) return this.#store.close();
+
 			const { latestImport } = this.#store;
 			if (latestImport === this.#lastListId) return;
 

@@ -2,11 +2,12 @@
 // by all nodes that use the data folder, and they can read it even during an import. Nodes publish the factors to the
 // network, because division verifies them. The rest stays on this machine.
 import { existsSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import { StorageError } from "../../storage/types.ts";
-import { isBusy, openSqlite, query, toStorageError } from "../../storage/sqlite.ts";
+import { isBusy, lacksLocks, openSqlite, query, toStorageError } from "../../storage/sqlite.ts";
 import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
@@ -16,8 +17,8 @@ const VERSION = 1;
  * key, the last import whose factors that node has published.
  */
 const SCHEMA = `
-	CREATE TABLE readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
-	CREATE TABLE known (
+	CREATE TABLE IF NOT EXISTS readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
+	CREATE TABLE IF NOT EXISTS known (
 		exponent INTEGER PRIMARY KEY,
 		reading INTEGER NOT NULL,
 		factor TEXT,
@@ -28,7 +29,7 @@ const SCHEMA = `
 		ll TEXT,
 		prp TEXT
 	) STRICT;
-	CREATE TABLE told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
+	CREATE TABLE IF NOT EXISTS told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
 	PRAGMA user_version = ${VERSION}`;
 /**
  * The SQL that merges a Fact into its exponent's row. It never removes what is known: it keeps the highest bounds, and
@@ -43,6 +44,9 @@ const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT
  * imported.
  */
 const BUSY_TIMEOUT_MS = 20;
+/** How long to wait, without blocking, for the import of another process. */
+const MAX_WAIT_MS = 600_000;
+const RETRY_MS = 100;
 
 /** The factoring and testing that the imported lists report for an exponent. None of it has been verified. */
 export interface ReportedWork {
@@ -89,8 +93,13 @@ export class KnownStore {
 			this.#reported = this.#database.prepare("SELECT bits, b1, b2, ll, prp FROM known WHERE exponent = ?");
 		} catch (error) {
 			opened?.close();
-			throw toStorageError(error, this.#path);
+			throw Object.assign(toStorageError(error, this.#path), { cause: error });
 		}
+	}
+
+	/** Like the constructor, but waits while another process is creating the database. */
+	static open(dataDir: string): Promise<KnownStore> {
+		return whenUnlocked(dataDir, () => new KnownStore(dataDir));
 	}
 
 	static existsIn(dataDir: string): boolean {
@@ -103,12 +112,12 @@ export class KnownStore {
 	}
 
 	/**
-	 * Imports a list in one transaction, and throws StorageError if the database is damaged or unusable. `time` is in
+	 * Imports a list in one transaction, after any other import. Throws StorageError if the database is damaged or unusable. `time` is in
 	 * Unix seconds.
 	 */
 	async add(name: string, time: number, facts: AsyncIterable<Fact> | Iterable<Fact>): Promise<void> {
 		try {
-			this.#database.exec("BEGIN IMMEDIATE");
+			await whenUnlocked(dirname(this.#path), () => this.#database.exec("BEGIN IMMEDIATE"));
 			const [importId] = query<[number]>(
 				this.#database,
 				"INSERT INTO readings (time, name) VALUES (?, ?) RETURNING id",
@@ -224,6 +233,20 @@ export class KnownStore {
 
 	close(): void {
 		if (this.#database.isOpen) this.#database.close();
+	}
+}
+
+/** Repeats the action while another process has locked the database, as when members join at the same moment. */
+async function whenUnlocked<T>(dataDir: string, action: () => T): Promise<T> {
+	const deadline = performance.now() + MAX_WAIT_MS;
+	for (;;) {
+		try {
+			return action();
+		} catch (error) {
+			const isLocked = isBusy(error) || isBusy((error as Error).cause);
+			if (!isLocked || performance.now() > deadline || lacksLocks(dataDir)) throw error;
+		}
+		await sleep(RETRY_MS);
 	}
 }
 

@@ -6,6 +6,7 @@ import { parseInvitation } from "../../../src/cli/club/invitation.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { readPublicKey } from "../../../src/storage/identity.ts";
+import { openSqlite } from "../../../src/storage/sqlite.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
 import { runGimpsNode } from "../gimps-node.ts";
@@ -86,6 +87,25 @@ test("a member keeps a folder that is named after a random id, and does not chan
 	const other = await runGimpsNode(["join", await invite(`--peers=${port}`)], { dataDir });
 	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with a different key") });
 	expect(await (await bed.node(joining)).logged("listening")).toMatchObject({ key, node });
+});
+
+test("members that join at the same moment wait for each other's import of the invitation's lists", async () => {
+	const [founderDir, dataDir, port] = [bed.folder(), bed.folder(), await freePorts(4)];
+	writeFileSync(join(founderDir, "list"), "9419,18839\n");
+	await runGimpsNode(["known", join(founderDir, "list")], { dataDir: founderDir });
+	const file = await invite(`--peers=${port}`, founderDir);
+
+	// Holding the lock of the new database makes all of them meet it.
+	using holder = openSqlite(join(dataDir, "known.sqlite"));
+	holder.exec("BEGIN IMMEDIATE");
+	const options = ["--data-dir", dataDir, "--workers=0"];
+	const members = [0, 1, 2, 3].map((index) => bed.run(["join", file, `--port=${port + index}`, ...options]));
+	// A node without lists takes as long to start as they take to reach the database.
+	await bed.node();
+	holder.exec("COMMIT");
+
+	for (const member of members) await member.logged("node started");
+	expect(members.flatMap(({ log }) => log.filter(({ msg }) => msg === "storage problem"))).toEqual([]);
 });
 
 test("a join that cannot start stores no invitation", async () => {
