@@ -1,13 +1,11 @@
 // Reads how far the assignments of a work folder have come, from our own saves and from Prime95's. `status` and the
 // progress reports to the GIMPS server both use it, so that they agree.
-import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { prime95Runs } from "../engine/prime95-import.ts";
 import { type SavedRun, savedRuns } from "../engine/saved-work.ts";
 import type { Assignment } from "./assignment.ts";
 import { parseResult } from "./result.ts";
-import { readText } from "./text-file.ts";
-import { RESULTS_FILE } from "./upload-state.ts";
+import { readResultLines } from "./upload-state.ts";
 
 /**
  * Returns the progress recorded in gimps-node's save files. For an assigned test without such a file, it uses the most
@@ -49,7 +47,7 @@ export function saveOf(assignment: Assignment, runs: readonly SavedRun[]): Saved
  * after that run has finished, and must not be counted again.
  */
 function hasResult(folder: string, exponent: number, shift: number): boolean {
-	return attempt(() => readText(join(folder, RESULTS_FILE)).split("\n"), [])
+	return attempt(() => readResultLines(folder), [])
 		.filter((line) => line.includes(String(exponent)))
 		.map(parseResult)
 		.some((result) => Number(result["exponent"]) === exponent && Number(result["shift-count"]) === shift);
