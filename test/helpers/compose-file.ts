@@ -6,6 +6,7 @@ import { ROOT } from "./daemon-process.ts";
 
 export interface Service {
 	readonly command: string | readonly string[];
+	readonly entrypoint: readonly string[];
 	readonly volumes: readonly string[];
 	readonly environment?: Readonly<Record<string, string>>;
 	readonly init: boolean;
@@ -22,9 +23,9 @@ export interface ComposeFile {
 }
 
 export function readComposeFile(): ComposeFile {
-	const withDefaults = readFileSync(`${ROOT}docker-compose.yml`, "utf8").replaceAll(/\$\{\w+:-(\w+)\}/g, "$1");
+	const text = readFileSync(`${ROOT}docker-compose.yml`, "utf8").replaceAll("$$", "$");
 	// Compose leaves out a variable without a value, unless its own environment has it.
-	return parse(withDefaults.replaceAll(/^ +GIMPS_NODE_\w+:\n/gm, ""), { merge: true });
+	return parse(text.replaceAll(/^ +GIMPS_NODE_\w+:\n/gm, ""), { merge: true });
 }
 
 export interface Image {

@@ -1,8 +1,9 @@
 // Tests docker-compose.yml without Docker: runs its commands on four hosts in a virtual network.
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import { loadCommands } from "../../../src/cli/commands.ts";
 import type { NodeState } from "../../../src/status/node-state.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "../../helpers/compose-file.ts";
@@ -26,6 +27,14 @@ describe("docker-compose.yml", () => {
 			expect(command).toContain(`--port ${5_001 + index} `);
 			expect(command).toContain(`--advertise ${name}:${5_001 + index} `);
 			expect(/--peers (\S+)/.exec(command)?.[1]).toBe(index === 0 ? undefined : `${names[index - 1]}:${5_000 + index}`);
+		}
+	});
+
+	test("gives each service an environment block of its own, so that adding a variable keeps the shared ones", () => {
+		const unmerged = parse(readFileSync(`${ROOT}docker-compose.yml`, "utf8"));
+		for (const name of names) {
+			expect(unmerged.services[name].environment["<<"]).toHaveProperty("GIMPS_NODE_HTTP_PASSWORD");
+			expect(services[name]).toMatchObject({ read_only: true, tmpfs: ["/tmp"] });
 		}
 	});
 
@@ -76,6 +85,7 @@ describe("the image", async () => {
 		["gimps-node --json test 61", "healthy"],
 		["gimps-node --join lab1:7200 class", "healthy"],
 		["sh -c gimps-node_work_--dir_.", "healthy"],
+		["docker-init -- sh -c exec_$0 gimps-node work", "healthy"],
 		["gimps-node --name work", "asked"],
 		["gimps-node --lan --name work", "asked"],
 		["gimps-node --name my_work --on-prime echo_test_passed", "asked"],
@@ -173,10 +183,13 @@ class Host {
 		this.id = Number(command[command.indexOf("--port") + 1]);
 		this.#http = command[command.indexOf("--http") + 1]!;
 		this.#on = lab.on(name);
+		const bin = bed.folder();
+		const script = `#!/bin/sh\nexec "${process.execPath}" "${ROOT}bin/gimps-node.js" "$@"\n`;
+		writeFileSync(join(bin, "gimps-node"), script, { mode: 0o755 });
 		this.daemon = bed.run(command, {
 			tied: false,
-			env,
-			program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`],
+			env: { ...env, PATH: `${bin}:${process.env["PATH"]}` },
+			program: [...this.#on, ...service.entrypoint],
 		});
 		this.#client = new HttpClient(this.#on);
 		this.#health = service.healthcheck.test.slice(1).map((word) => word.replace("/app/", ROOT));

@@ -101,6 +101,8 @@ check_nodes() {
 		if [ "$healthy" = 4 ] && [[ $primes =~ ^\ 4\ .*:[0-9]{3,}$ ]]; then
 			check_leave
 			docker compose stop
+			docker compose run --rm -T node1 results | jq -e .exponent >/dev/null
+			check_log
 			docker compose logs --no-log-prefix | grep -c '^{.*"node stopped"' | grep -qx 4
 			docker compose down --volumes
 			echo "the composed nodes are healthy, agree, and shut down cleanly"
@@ -120,6 +122,13 @@ await() {
 	done
 	echo "not in time: $1" && tail -n 5 "$work/last"
 	exit 1
+}
+
+check_log() {
+	docker compose logs --no-log-prefix >"$work/compose.log"
+	jq -se 'all((.level | type) == "number" and (.time | type) == "number")' "$work/compose.log" >/dev/null
+	node node_modules/pino-pretty/bin.js -L warn <"$work/compose.log" >"$work/warnings"
+	if grep INFO "$work/warnings"; then exit 1; fi
 }
 
 check_leave() {
