@@ -24,8 +24,8 @@ export function markOf(nodeFolder: string | undefined): string {
 }
 
 /**
- * Returns the data folder's fingerprint from a service's report; undefined if the service has never run. Version 1.1.0
- * stored no fingerprint, so its reports give ANY_DATA.
+ * Returns the data folder's fingerprint from a service's report; undefined if the service has never run. A report in the old
+ * format has no fingerprint, and gives ANY_DATA.
  */
 export function recordedMark({ mark, state }: Report): string | undefined {
 	return mark ?? (state === "running" || state === "ended" ? ANY_DATA : undefined);
