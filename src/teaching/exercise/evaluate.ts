@@ -1,6 +1,7 @@
 // Evaluates one version of a student's `respond` file. For the exercise, it checks the rules (rules.ts) and simulates a
 // network; for the challenge (challenge.ts), it computes the score. This is the only checker for such files: the page's
 // editor calls it, and so does the grading of files (grade-submission.ts). It needs neither a browser nor Node.
+import { encodingRemark } from "../../respond/source-text.ts";
 import type { UserRespond } from "../../respond/core/custom-respond.ts";
 import { simulateNetwork } from "./base-network.ts";
 import { runChallenge } from "./challenge-network.ts";
@@ -102,5 +103,8 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 export function loadFailureOf(error: unknown): Failure {
 	const { reason, line } = codeErrorOf(error);
 	if (error instanceof Error && error.name === "InterpreterError") return { type: "page-error", reason };
-	return isTimeout(error) ? { type: "hang", call: null, line, printed: [] } : { type: "load-error", reason, line };
+	if (isTimeout(error)) return { type: "hang", call: null, line, printed: [] };
+
+	// Python quotes the character that it cannot read.
+	return { type: "load-error", reason: reason + encodingRemark(reason), line };
 }

@@ -244,3 +244,22 @@ test.each([
 ])("judge %j is refused", async (args, message) => {
 	expect(await judge(...args)).toEqual({ code: 2, stdout: "", stderr: expect.stringMatching(message) });
 });
+
+test("a file in Windows-1252 gets its marks, or else the encoding is named", async () => {
+	const inAnsi = (code: string): Buffer => Buffer.from(code, "latin1");
+	const folder = writeFolder(bed.folder(), {
+		"a.js": inAnsi(`// caf\u00E9\nconst text = "\u00E9";\n${solutionOf("js")}`),
+		"b.js": inAnsi(`const gr\u00F6sse = 1;\n${solutionOf("js")}`),
+		"c.py": inAnsi(`gr\u00F6sse = 1\n${solutionOf("py")}`),
+		"d.js": `// caf\u00E9\nconst = 1;\n${solutionOf("js")}`,
+	});
+	const { files } = JSON.parse((await judge("--json", folder)).stdout) as {
+		files: { rules_held: number; remark: string }[];
+	};
+	expect(files.map(({ rules_held, remark }) => [rules_held, remark.split("not in UTF-8").length - 1])).toEqual([
+		[8, 0],
+		[0, 1],
+		[0, 1],
+		[0, 0],
+	]);
+});
