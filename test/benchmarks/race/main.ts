@@ -11,9 +11,11 @@
 //   --exponents P,P           replaces the default exponents
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
+//   --contended               runs a program that streams through memory on each other core; leaves out cores
 //   --avx2                    restricts all programs to AVX2 and FMA
 //   --untuned                 default transforms, and no large pages for mprime; RIVAL:untuned for one
 //   --processor-time          for a busy machine; implies --untuned, and leaves out cores
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
@@ -31,6 +33,7 @@ const { values: options, positionals } = parseArgs({
 		bits: { type: "string" },
 		seconds: { type: "string", default: "5" },
 		rounds: { type: "string", default: "5" },
+		contended: { type: "boolean", default: false },
 		avx2: { type: "boolean", default: false },
 		untuned: { type: "boolean", default: false },
 		"processor-time": { type: "boolean", default: false },
@@ -47,10 +50,12 @@ type Round = number[][];
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-race-"));
 const contenders: Contender[] = [];
+const neighbours: ChildProcess[] = [];
 // A stopped program would otherwise stay for good.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
 process.on("exit", () => {
 	killAll();
+	for (const neighbour of neighbours) neighbour.kill("SIGKILL");
 	rmSync(folder, { recursive: true, maxRetries: 5 });
 });
 try {
@@ -66,9 +71,12 @@ async function main(): Promise<void> {
 		throw new Error("--rounds and --seconds take positive numbers");
 	}
 
-	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || !isBusy);
+	const hasAllCores = !isBusy && !options.contended;
+	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || hasAllCores);
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
+	printMachineSpeed();
+	if (options.contended) startNeighbours();
 
 	for (const path of untuned) {
 		const remedy = "run its Options/Benchmark with all FFT implementations and a worker on each core";
@@ -97,9 +105,34 @@ async function main(): Promise<void> {
 	if (options.only === "sweep") printSummary(results);
 }
 
+/** A busy host shows in a low rate of multiply-adds. Without native kernels, there is no such figure. */
+function printMachineSpeed(): void {
+	const { stdout } = spawnSync(process.execPath, [join(import.meta.dirname, "../profile/main.ts"), "100003", "1"]);
+	const [rate] = /^multiply-adds.*/m.exec(String(stdout)) ?? [];
+	if (rate !== undefined) console.log(rate);
+}
+
+function allowedCores(): number[] {
+	const [, list = ""] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readFileSync("/proc/self/status", "utf8"))!;
+	return list.split(",").flatMap((range) => {
+		const [first = 0, last = first] = range.split("-").map(Number);
+		return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+	});
+}
+
+/** The race itself has the last core. */
+function startNeighbours(): void {
+	for (const core of allowedCores().slice(0, -1)) {
+		const command = ["-c", String(core), process.execPath, join(import.meta.dirname, "neighbour.ts")];
+		neighbours.push(spawn("taskset", command, { stdio: "inherit" }));
+		neighbours.at(-1)!.unref();
+	}
+	console.log(`Other cores that stream through memory: ${neighbours.length}`);
+}
+
 async function startAll(work: Work): Promise<void> {
-	const [, lastCore] = /^Cpus_allowed_list:.*\b(\d+)$/m.exec(readFileSync("/proc/self/status", "utf8"))!;
-	const pinning = work.exponents.length * (work.threads ?? 1) === 1 ? ["taskset", "-c", lastCore!] : [];
+	const isSingle = work.exponents.length * (work.threads ?? 1) === 1;
+	const pinning = isSingle ? ["taskset", "-c", String(allowedCores().at(-1))] : [];
 	for (const program of [join(import.meta.dirname, "../../.."), ...rivals]) {
 		const path = program.replace(/:untuned$/, "");
 		const settings = { avx2: options.avx2, tunes: path === program && !options.untuned && !isBusy };

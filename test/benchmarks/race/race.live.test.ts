@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import { afterEach, expect, test } from "vitest";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -8,9 +9,10 @@ afterEach(() => bed.close());
 
 test("a race against a clone prints a ratio with its interval", async ({ skip }) => {
 	skip(process.platform !== "linux", "it needs Linux's /proc and taskset");
-	const args = "--only sweep --exponents 20000003 --untuned --seconds 0.5 --rounds 2".split(" ");
+	const args = "--only sweep --exponents 20000003 --untuned --contended --seconds 0.5 --rounds 2".split(" ");
 	const race = bed.run([ROOT, ...args], { program: [process.execPath, `${import.meta.dirname}/main.ts`] });
 	expect((await race.ended).code, race.stderr).toBe(0);
+	expect(race.stdout).toContain(`stream through memory: ${availableParallelism() - 1}`);
 	expect(race.stdout).toMatch(/^\| PRP, M20000003 \| [\d,]+ \| [\d,]+ \| [\d.]+ ± [\d.]+ \|$/m);
 
 	const ratio = /([\d.]+) ±/.exec(race.stdout)![1]!;
