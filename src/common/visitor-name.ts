@@ -1,7 +1,7 @@
 // Reads the name of a visitor (a node in a browser tab), which passes its user's chosen name in its WebSocket URL.
 import { printableName } from "./printable-name.ts";
 
-const MAX_NAME_LENGTH = 24;
+export const MAX_NAME_LENGTH = 24;
 
 /** Returns the sanitised name in a query string such as "name=Ada&id=7", or undefined if there is none. */
 export function visitorName(query: string): string | undefined {

@@ -4,7 +4,14 @@
 // about one prime into a Find (merge-finds.ts). Rumours, which users start to watch a message
 // spread, are recorded in the same way.
 import type { MessageEntry, SeenFind } from "./observations.ts";
-import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour, UNKNOWN_TIME } from "./merge-finds.ts";
+import {
+	announcementKey,
+	type Find,
+	type FindRecord,
+	mergeAnnouncement,
+	mergePrime,
+	UNKNOWN_TIME,
+} from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../common/loose-json.ts";
 
 /**
@@ -89,16 +96,14 @@ export class Finds {
 		return key;
 	}
 
-	/**
-	 * Discards a node's reports, and the records that only it contributed to. Returns the keys of all affected records.
-	 */
+	/** Discards the reports of a node that has started over. Returns the keys of all affected records. */
 	forget(node: number): string[] {
-		const keys: string[] = [];
-		for (const [key, { reports }] of this.#records) {
-			if (reports.delete(node)) keys.push(key);
-			if (reports.size === 0) this.#records.delete(key);
+		const affected = [...this.#records].filter(([, { reports }]) => reports.has(node));
+		for (const [key, record] of affected) {
+			record.beforeReset = this.get(key) ?? record.beforeReset;
+			record.reports.delete(node);
 		}
-		return keys;
+		return affected.map(([key]) => key);
 	}
 
 	/** Returns one node's reports, from the records that have changed after the given revision. */
@@ -135,7 +140,8 @@ export class Finds {
 	get(key: string | number): Find | null {
 		const record = this.#records.get(String(key));
 		if (record === undefined) return null;
-		return record.exponent === RUMOUR_EXPONENT ? mergeRumour(record, String(key)) : mergePrime(record);
+		const find = record.exponent === RUMOUR_EXPONENT ? mergeAnnouncement(record, String(key)) : mergePrime(record);
+		return find && withEarlierAccount(find, record.beforeReset);
 	}
 
 	/** Returns all accepted primes and rumours, oldest first. */
@@ -148,6 +154,17 @@ export class Finds {
 		const keys = [...this.#records].filter(([, record]) => kindOf(record) === kind).map(([key]) => key);
 		if (keys.length > MAX_RECORDS_PER_KIND) this.#records.delete(keys[0]!);
 	}
+}
+
+/**
+ * A reset does not undo a broadcast. As long as a node remembers the same announcement, if only from a greeting, the
+ * times and hops from before the reset remain true.
+ */
+function withEarlierAccount(find: Find, before: Find | undefined): Find {
+	if (before?.finder !== find.finder || (find.msg_id !== 0 && find.msg_id !== before.msg_id)) return find;
+
+	const agreed = Object.entries(find.agreed).map(([node, time]) => [node, before.agreed[node] ?? time]);
+	return { ...before, agreed: Object.fromEntries(agreed), tested: find.tested };
 }
 
 /**
@@ -166,8 +183,8 @@ function isSameEntry(a: MessageEntry, b: MessageEntry): boolean {
 }
 
 /**
- * Parses a Find (how one prime spread) from a dashboard's response or history file. Earlier releases wrote fewer
- * fields, so only three are required. Returns null if one is missing.
+ * Parses a Find (how one prime spread) from a dashboard's response or history file. A stored line may
+ * have only three fields. Returns null if one is missing.
  */
 export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found")

@@ -1,8 +1,9 @@
 // Says what the student's function does to the real nodes of the assignment: they forget each other, messages flood
-// the network, primes don't spread, or the nodes credit different finders. How a prime spread comes from the
-// dashboard's own record of it (status/merge-finds.ts), so the two never disagree. A symptom is named only if the nodes
+// the network, primes don't spread, or the nodes credit different finders. How a prime spread comes from
+// status/spread.ts, as on the dashboard, so the two never disagree. A symptom is named only if the nodes
 // show it and the code breaks a rule that can cause it, so correct code never gets one. This file does no I/O.
 import { listOf as itemsOf } from "../common/loose-json.ts";
+import { plural } from "../common/plural.ts";
 import type { NetworkHeadline, Symptom } from "../http/contract.ts";
 import type { MergedEvent } from "../http/nodes.ts";
 import type { ClusterConfig } from "../options/options.ts";
@@ -12,6 +13,7 @@ import { RUMOUR_EXPONENT } from "../status/finds.ts";
 import { describeMessageCount, type Find, messageCountOf } from "../status/merge-finds.ts";
 import type { NodeState } from "../status/node-state.ts";
 import type { MessageEntry } from "../status/observations.ts";
+import { type Spread, spreadOf } from "../status/spread.ts";
 import { effectsOf } from "./exercise/expectations.ts";
 import { FAILS, FLOOD, forgettingHeadline, type Headline, NO_SPREAD, workingTitle } from "./exercise/headlines.ts";
 import { type RuleId, runsNetwork, type Statuses } from "./exercise/rules.ts";
@@ -93,8 +95,7 @@ export class Symptoms {
 			if (headline !== null) return { symptom, title: headline[0], caption: hasFailed ? FAILS.join(" ") : headline[1] };
 		}
 
-		const working: Headline = [workingTitle(nodes.length, statuses), "Nodes have accepted each other's primes."];
-		const [title, caption] = hasFailed ? FAILS : isGossiping(observation) ? working : WAITING;
+		const [title, caption] = hasFailed ? FAILS : (findGossip(observation, statuses) ?? WAITING);
 		return { symptom: null, title, caption };
 	}
 
@@ -142,12 +143,12 @@ function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observatio
 	for (const find of finds.toReversed()) {
 		if (find.exponent === RUMOUR_EXPONENT || now - find.found < SPREAD_SECONDS) continue;
 
-		// A node may have the prime from a copy with another identity, or from an earlier one than it has refused.
-		const lacking = nodes.flatMap((node) => (hasAccepted(node, find) ? [] : node.id));
-		const isReached = (id: number): boolean =>
-			id === find.finder || find.hops.some(({ to, news }) => to === id && news);
-		if (!lacking.every(isReached) && breaks("forward", "ttl", "copy", "duplicate")) {
-			const missed = nodes.flatMap(({ id }) => (isReached(id) ? [] : id));
+		const { reached, lacking } = spreadAmong(nodes, find);
+		const missed = nodes.flatMap(({ id }) => (id === find.finder || reached.includes(id) ? [] : id));
+		// A mistake in forwarding shows even if a node has since learned of the prime on a new link.
+		const isToBlame =
+			breaks("forward", "ttl", "copy") || (breaks("duplicate") && missed.some((id) => lacking.includes(id)));
+		if (missed.length > 0 && isToBlame) {
 			return [NO_SPREAD, `${describeFind(find, nodes)} did not get to ${namesOf(missed, nodes)}.`];
 		}
 
@@ -162,25 +163,33 @@ function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observatio
 
 /** Looks at all primes since the save, because fully connected nodes get each prime straight from its finder. */
 function findDifferentFinders({ nodes, mistakes }: Observation): Headline | null {
-	const discoveries = nodes.flatMap((state) => state.discoveries);
 	for (const { kind, exponent } of mistakes.toReversed()) {
-		const finders = new Set(discoveries.flatMap((each) => (each.exponent === exponent ? each.finder : [])));
-		if (kind !== "miscredited" || finders.size < 2) continue;
+		const { finders } = spreadAmong(nodes, { exponent });
+		if (kind !== "miscredited" || finders.length < 2) continue;
 
-		return ["The nodes credit different finders.", `They credit 2^${exponent} - 1 to ${namesOf([...finders], nodes)}.`];
+		return ["The nodes credit different finders.", `They credit 2^${exponent} - 1 to ${namesOf(finders, nodes)}.`];
 	}
 	return null;
 }
 
-/** Whether a node has accepted another's prime, long enough ago for a symptom to have shown. */
-function isGossiping({ now, nodes, finds }: Observation): boolean {
-	return finds.some((find) => now - find.found >= SPREAD_SECONDS && nodes.some((node) => hasAccepted(node, find)));
+/** Describes the latest prime that other nodes have accepted. If the code breaks a rule, it must have reached all. */
+function findGossip({ nodes, finds }: Observation, statuses: Statuses): Headline | null {
+	for (const find of finds.toReversed()) {
+		const { reached, agreeing, finders } = spreadAmong(nodes, find);
+		const isFarEnough = reached.length >= (runsNetwork(statuses) ? 1 : nodes.length - 1);
+		if (find.exponent === RUMOUR_EXPONENT || !isFarEnough || agreeing.length <= finders.length) continue;
+
+		const caption = `${describeFind(find, nodes)} got to ${plural(reached.length, "other node")}.`;
+		return [workingTitle(nodes.length, statuses), caption];
+	}
+	return null;
 }
 
-/** Whether a node has accepted this prime from another node in time. */
-function hasAccepted({ id, discoveries }: NodeState, find: Find): boolean {
-	const { finder = id, timestamp = 0 } = discoveries.find(({ exponent }) => exponent === find.exponent) ?? {};
-	return finder !== id && timestamp < find.found + SPREAD_SECONDS;
+function spreadAmong(states: readonly NodeState[], prime: Parameters<typeof spreadOf>[0]): Spread {
+	return spreadOf(
+		prime,
+		states.map((state) => ({ id: state.id, state })),
+	);
 }
 
 function mistakeIn(entry: MessageEntry, node: number): Mistake | null {

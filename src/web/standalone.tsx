@@ -5,6 +5,7 @@
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { plural } from "./common/format.ts";
+import { keepFocus } from "./common/keep-focus.ts";
 import { surviveTranslation } from "./common/translation.ts";
 import { throttle } from "./common/ui.tsx";
 import { drafts } from "./course/exercise/drafts.ts";
@@ -157,6 +158,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 
 const root = document.getElementById("app")!;
 surviveTranslation(root);
+keepFocus(root);
 const draw = throttle(() => {
 	const task = location.hash === "#challenge" ? "challenge" : "exercise";
 	const exercise = location.hash === "#grade" ? <Grading /> : <Exercise task={task} />;

@@ -306,7 +306,7 @@ describe("/nodes/events", () => {
 			nodes: others,
 			findsFile: join(folder, "finds.jsonl"),
 		});
-		await eventsUntil(`${third.url}/nodes/events`, ({ event }) => event === "pace");
+		await eventsUntil(`${third.url}/nodes/events`, ({ event }) => event === "state");
 		expect(await finds(third)).toEqual([]);
 		await third.close();
 	});

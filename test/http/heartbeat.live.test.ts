@@ -1,4 +1,4 @@
-// Only a client that asks for them gets heartbeats as events.
+// The heartbeats of the two event streams.
 import { expect } from "vitest";
 import { test } from "../helpers/test-with-bed.ts";
 
@@ -12,8 +12,8 @@ async function firstHeartbeat(url: string): Promise<string | undefined> {
 	return undefined;
 }
 
-test("the dashboard gets an event, and other clients a comment", async ({ bed }) => {
-	const url = `${(await bed.node()).url}/nodes/events`;
-	const beats = await Promise.all([`${url}?heartbeat`, url].map(firstHeartbeat));
+test("/nodes/events sends an event, and /events a comment", async ({ bed }) => {
+	const { url } = await bed.node();
+	const beats = await Promise.all([`${url}/nodes/events`, `${url}/events`].map(firstHeartbeat));
 	expect(beats).toEqual(["event: heartbeat\ndata:", ": still here"]);
 });

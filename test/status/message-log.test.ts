@@ -62,7 +62,7 @@ test("a later record of the same exponent corrects its finder", () => {
 	]);
 });
 
-test("a restored prime has the start time in `discoveries`, and its stored time in `restored`", () => {
+test("a restored prime keeps its stored time, and without one has the start time in `discoveries`", () => {
 	const messageLog = new MessageLog();
 	const prime = { finder: 5001, isTested: true };
 	messageLog.restore(
@@ -72,7 +72,7 @@ test("a restored prime has the start time in `discoveries`, and its stored time 
 		],
 		100,
 	);
-	expect(messageLog.acceptedPrimes.map(({ timestamp }) => timestamp)).toEqual([100, 100]);
+	expect(messageLog.acceptedPrimes.map(({ timestamp }) => timestamp)).toEqual([100, 7]);
 	expect(messageLog.finds(0, false).restored?.map(({ agreed }) => agreed)).toEqual([null, 7]);
 });
 

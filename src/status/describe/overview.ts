@@ -4,15 +4,14 @@ import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
-import { describeStage, formatShare, hasEstimate } from "./running-tests.ts";
+import { currentTests, describeStage, formatShare, hasEstimate } from "./running-tests.ts";
 import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
 import type { ShownState, ShownTest } from "../reading.ts";
 
-/** The row limit for the table of tests, since each worker may run several short tests concurrently. */
 const MAX_TEST_ROWS = 16;
 /**
- * A claimed new prime switches the dashboard to the search overview only if its exponent is above this value. Students
+ * A claimed new prime switches `status` to the search overview only if its exponent is above this value. Students
  * announce smaller false primes as an exercise.
  */
 const MIN_RECORD_EXPONENT = 100_000_000;
@@ -63,7 +62,7 @@ function toneOf({ hunt, search }: ShownState, now: number | null): Tone {
 	return hunt?.paused == null && search.testing.length + search.proof_checks.length > 0 ? "good" : "idle";
 }
 
-function testRows(state: ShownState, now: number | null): OverviewRow[] {
+export function testRows(state: ShownState, now: number | null): OverviewRow[] {
 	const { hunt, search } = state;
 	const isPaused = hunt?.paused != null;
 	const tone = isPaused || now === null ? "idle" : "good";
@@ -71,7 +70,7 @@ function testRows(state: ShownState, now: number | null): OverviewRow[] {
 
 	// While paused, don't list a "tuning" test as running: that is how a test is reported when the pause kept it from
 	// starting.
-	const running = search.testing.filter(({ step }) => !isPaused || step !== "tuning");
+	const running = currentTests(state).filter(({ step }) => !isPaused || step !== "tuning");
 	const waiting = (hunt?.begun ?? []).filter(({ exponent }) => !running.some((test) => test.exponent === exponent));
 	return [
 		...running.map((test): OverviewRow => ({
@@ -111,7 +110,7 @@ function describeEnd(
 	return `${end}${hours}${test.stage === "TF" ? " (rough estimate)" : ""}`;
 }
 
-function resultRow({
+export function resultRow({
 	exponent,
 	outcome,
 	value,

@@ -30,6 +30,16 @@ export function testsWorthShowing(state: ShownState): ShownTest[] {
 }
 
 /**
+ * Returns what the node's workers are testing: the tests worth showing, and the furthest short test for each other
+ * worker. A worker has several short tests queued.
+ */
+export function currentTests(state: ShownState): ShownTest[] {
+	const long = testsWorthShowing(state);
+	const short = state.search.testing.filter((test) => !long.includes(test)).toSorted((a, b) => b.done - a.done);
+	return [...long, ...short.slice(0, Math.max(0, Math.max(1, state.search.workers) - long.length))];
+}
+
+/**
  * Formats a fraction as a percentage. Rounds down, so that 100 % means done. With two decimals, even a test of months
  * moves several times an hour.
  */

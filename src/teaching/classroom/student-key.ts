@@ -9,7 +9,7 @@ import { OWNER_ONLY_FOLDER } from "../../platform/private-mode.ts";
 import type { JoinRequest } from "./messages.ts";
 
 /**
- * Returns the key that identifies a student, and the key that earlier releases used. The current key is derived from a
+ * Returns the key that identifies a student, and the same in the old format, which class.json may have. The current key is derived from a
  * random token in the data folder, because a laptop's network adapters, and on macOS even its host name, can change.
  * /etc/machine-id, if present, distinguishes lab computers that share an account and its files.
  */
@@ -30,7 +30,7 @@ function loadToken(folder: string): string {
 	return attempt(() => readFileSync(file, "utf8").trim(), "");
 }
 
-/** Computes the key that earlier releases stored for this student in class.json. */
+/** Computes a student's key in the old format, a hash of the machine's name and addresses. */
 function versionOneKey(name: string): string {
 	const interfaces = Object.values(attempt(networkInterfaces, {})).flatMap((addresses) => addresses ?? []);
 	const macAddresses = new Set(interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac));

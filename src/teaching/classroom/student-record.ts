@@ -35,7 +35,7 @@ export function newRecord(name: string): StudentRecord {
 
 export function parseRecord(raw: unknown): StudentRecord {
 	const record = s.parse(RECORD, raw);
-	// Earlier releases did not store `best` or `furthest`, so fall back to the results that they did store.
+	// A stored record may lack `best` and `furthest`.
 	updateBest(record, record.best);
 	updateBest(record, record.rules);
 	return record;

@@ -49,11 +49,6 @@ export function formatRowTime(at: number, now: number = nowSeconds()): string {
 	return days < 1 ? formatClock(at) : `${days} d ago`;
 }
 
-/** Formats a time of day without seconds: "13:50". */
-export function formatMinute(unixSeconds: number): string {
-	return MINUTE_FORMAT.format(unixSeconds * 1_000);
-}
-
 /** The current time in whole Unix seconds, so that ages change once a second. */
 export function nowSeconds(): number {
 	return Math.floor(Date.now() / 1_000);
@@ -69,7 +64,7 @@ export function secondsUntil(unixSeconds: number): number {
  */
 export function formatDate(at: number, now: number = nowSeconds()): string {
 	const midnight = new Date(now * 1_000).setHours(0, 0, 0, 0);
-	const time = formatMinute(at);
+	const time = MINUTE_FORMAT.format(at * 1_000);
 	if (at * 1_000 >= midnight) return time;
 	return at * 1_000 >= midnight - DAY_MS ? `yesterday ${time}` : `${DAY_FORMAT.format(at * 1_000)} ${time}`;
 }
@@ -87,7 +82,8 @@ export function joinNames(names: readonly string[], maxNames = 3): string {
 }
 
 export function truncate(name: string, maxLength: number): string {
-	return name.length > maxLength ? `${name.slice(0, maxLength - 1)}\u2026` : name;
+	const characters = Array.from(name);
+	return characters.length > maxLength ? `${characters.slice(0, maxLength - 1).join("")}\u2026` : name;
 }
 
 /** The number of node colours that the style sheet defines. */

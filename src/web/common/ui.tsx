@@ -40,6 +40,36 @@ export function TableHead({ names }: { readonly names: readonly string[] }) {
 	);
 }
 
+interface ActionMenuProps {
+	readonly label: string;
+	readonly placeholder: string;
+	readonly actions: readonly { readonly id: string; readonly text: string; readonly run: () => void }[];
+}
+
+/** A menu whose choice acts immediately. An arrow key or a letter would choose in a closed menu, so it opens it. */
+export function ActionMenu({ label, placeholder, actions }: ActionMenuProps) {
+	const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLSelectElement }): void => {
+		const isShortcut = event.altKey || event.ctrlKey || event.metaKey;
+		if (isShortcut || event.target !== event.currentTarget || !/^(Arrow.*|Page.*|Home|End|\S)$/.test(event.key)) return;
+		event.preventDefault();
+		if ("showPicker" in event.currentTarget) event.currentTarget.showPicker();
+	};
+	const onChange = ({ currentTarget: menu }: { readonly currentTarget: HTMLSelectElement }): void => {
+		actions.find(({ id }) => id === menu.value)?.run();
+		menu.value = "";
+	};
+	return (
+		<select aria-label={label} onKeyDown={onKeyDown} onChange={onChange}>
+			<option value="">{placeholder}</option>
+			{actions.map(({ id, text }) => (
+				<option key={id} value={id}>
+					{text}
+				</option>
+			))}
+		</select>
+	);
+}
+
 /** Caches what `draw` renders until the cache key `stamp` changes, which keeps a page with many elements fast. */
 export function Memo({ stamp, draw }: { readonly stamp: string; readonly draw: () => ComponentChild }) {
 	return <>{useMemo(draw, [stamp])}</>;

@@ -52,7 +52,7 @@ export function PrimeControls({ broadcast, onSelect }: PrimeControlsProps) {
 		return primes.length === 0 ? null : <button onClick={() => onSelect(NEWEST_PRIME)}>Back to the primes</button>;
 	}
 
-	const index = primes.indexOf(broadcast.find);
+	const index = primes.findIndex(({ exponent }) => exponent === broadcast.find.exponent);
 	const older = primes[index - 1];
 	const newer = primes[index + 1];
 	return (

@@ -3,17 +3,18 @@
 // their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { MAX_NAME_LENGTH, visitorName } from "../../common/visitor-name.ts";
+import { keepFocus } from "../common/keep-focus.ts";
 import { surviveTranslation } from "../common/translation.ts";
 import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
 import { Phone } from "./phone.tsx";
 import "../common/base.css";
 import "./join.css";
 
-const MAX_NAME_LENGTH = 24;
 const HAS_WEBASSEMBLY = "WebAssembly" in globalThis;
 const NO_WEBASSEMBLY =
 	"A node needs WebAssembly, which this browser has turned off. On an iPhone, Lockdown Mode does that.";
-const nameFromUrl = new URLSearchParams(location.search).get("name")?.trim().slice(0, MAX_NAME_LENGTH) ?? "";
+const nameFromUrl = visitorName(location.search) ?? "";
 
 function App() {
 	const [error, setError] = useState(HAS_WEBASSEMBLY ? "" : NO_WEBASSEMBLY);
@@ -57,10 +58,13 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 	const onInput = (event: { currentTarget: HTMLInputElement }): void => setName(event.currentTarget.value);
 	const submit = (event: Event): void => {
 		event.preventDefault();
-		const trimmedName = name.trim();
+		const query = `?${new URLSearchParams({ name }).toString()}`;
+		const printable = visitorName(query);
+		if (printable === undefined) return setName("");
+
 		// Put the name in the URL, so that it survives a reload.
-		history.replaceState(null, "", `?${new URLSearchParams({ name: trimmedName }).toString()}`);
-		onJoin(trimmedName);
+		history.replaceState(null, "", query);
+		onJoin(printable);
 	};
 	return (
 		<main class="welcome">
@@ -72,6 +76,8 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 					<input
 						name="name"
 						required
+						pattern=".*\S.*"
+						title="A name needs more than spaces."
 						maxLength={MAX_NAME_LENGTH}
 						autocomplete="given-name"
 						value={name}
@@ -91,4 +97,5 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 
 const root = document.querySelector("#app")!;
 surviveTranslation(root);
+keepFocus(root);
 render(<App />, root);

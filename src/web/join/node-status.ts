@@ -4,7 +4,7 @@ import type { PassingBroadcast } from "./passing-broadcast.ts";
 export interface TestStatus {
 	/** The running test, or null. `done` is its progress from 0 to 1. */
 	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
-	/** How many exponents the node has tested or factored since the page was opened. */
+	/** How many exponents the node has tested or factored, in all visits. */
 	readonly testCount: number;
 	/** Why the latest test has failed; null if it has not. */
 	readonly testError: string | null;

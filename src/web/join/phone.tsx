@@ -10,7 +10,7 @@ import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/f
 import { Mersenne, useRedraw } from "../common/ui.tsx";
 import type { BrowserNode } from "./browser-node.ts";
 import { Neighbours } from "./neighbours.tsx";
-import type { NodeStatus } from "./node-status.ts";
+import { Moved, Stopped } from "./stopped.tsx";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 const FLASH_MS = 2_500;
@@ -24,14 +24,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	const isFlashing = useIsRecent(broadcast?.key, FLASH_MS);
 	const isRecent = useIsRecent(broadcast?.key, HEADLINE_MS);
 
-	if (node.status.hasMoved) {
-		return (
-			<Stopped title="Your node has moved to another tab" button="Continue here">
-				It can run in only one tab of this browser at a time.
-			</Stopped>
-		);
-	}
-
+	if (node.status.hasMoved) return <Moved />;
 	if (node.crash !== null) {
 		return (
 			<Stopped title="Your node has stopped" button="Reload">
@@ -67,28 +60,6 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 			</p>
 			<Work node={node} />
 			<Comparison node={node} />
-		</main>
-	);
-}
-
-function Stopped({
-	title,
-	button,
-	children,
-}: {
-	readonly title: string;
-	readonly button: string;
-	readonly children: string;
-}) {
-	return (
-		<main class="welcome">
-			<h1>{title}</h1>
-			<p class="caption" role="alert">
-				{children}
-			</p>
-			<button class="main" onClick={() => location.reload()}>
-				{button}
-			</button>
 		</main>
 	);
 }
@@ -149,10 +120,6 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	return [`${node.nameOf(originator)} found a prime`, [prime, `. ${node.nameOf(from)} told you. ${passedOn}`]];
 }
 
-function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number]): boolean {
-	return isOwnFind && seconds !== null;
-}
-
 /**
  * Shows a historic prime, and how long this device took to test it. It is the latest historic prime that the device
  * found during this visit, or else the one used as a benchmark.
@@ -160,7 +127,7 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;
 	const ownFind = primes.findLast(
-		(prime) => wasFoundDuringVisit(prime) && HISTORY.some(({ exponent }) => exponent === prime.exponent),
+		(prime) => prime.isOwnFind && prime.seconds !== null && HISTORY.some(({ exponent }) => exponent === prime.exponent),
 	);
 	const record = HISTORY.find(({ exponent }) => exponent === (ownFind?.exponent ?? TIMED_EXPONENT));
 	const seconds = ownFind === undefined ? benchmarkSeconds : ownFind.seconds;
@@ -180,7 +147,7 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 
 function Work({ node }: { readonly node: BrowserNode }) {
 	const { testing, testCount, testError, primes } = node.status;
-	const found = primes.filter(wasFoundDuringVisit).length;
+	const found = primes.filter(({ isOwnFind }) => isOwnFind).length;
 	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
 	if (node.pauseReason !== "") {
 		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;

@@ -5,6 +5,7 @@
 import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange, RestoredCore } from "../../search/core/events.ts";
 import { type Batch, batchText, byteLength, decoded, type HashedBatch, recordsOf } from "../../search/batch.ts";
+import { summarize } from "../../search/journal-summaries.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";
 import { isNotice, type Notice } from "../../search/notices.ts";
@@ -30,6 +31,8 @@ export class BrowserStorage {
 	seed: Uint8Array = newSeed();
 	/** The most recently saved state of a primality test. */
 	unfinishedTest: SequenceState | null = null;
+	/** How many exponents the node has tested or factored. Its journal omits the small ones. */
+	testCount = 0;
 	#database: Database | null = null;
 	/** The batches of results in each journal (signed log), by its owner's public key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
@@ -54,17 +57,19 @@ export class BrowserStorage {
 					values.get("seed"),
 					values.get("notes"),
 					values.get("test"),
+					values.get("count"),
 				]),
 			)
 			.catch(() => null);
 		if (stored === null) return storage;
 
-		const [batches, seed, notes, test] = stored;
+		const [batches, seed, notes, test, testCount = 0] = stored;
 		// IndexedDB returns the batches sorted by [key, seq], as #append() needs them.
 		for (const batch of batches) storage.#append(decodeBatch(batch));
 		storage.#database = database;
 		storage.#notes = decodeNotes(notes);
 		storage.unfinishedTest = decodeTest(test);
+		storage.testCount = testCount;
 
 		// Keep the stored signing key, unless the node has signed a wrong result with it. Peers reject such a key.
 		const isRetired = (): boolean =>
@@ -98,6 +103,19 @@ export class BrowserStorage {
 	saveTest(state: SequenceState): void {
 		this.unfinishedTest = state;
 		this.#database?.write(/* isDurable */ false, ({ values }) => values.put(encodeTest(state), "test")).catch(() => {});
+	}
+
+	/** Counts a finished test, and returns the new total. A failure to store it is ignored, since the next test stores it too. */
+	countTest(): number {
+		const count = ++this.testCount;
+		this.#database?.write(/* isDurable */ false, ({ values }) => values.put(count, "count")).catch(() => {});
+		return count;
+	}
+
+	/** The latest name in this key's journal, if it has one. */
+	signedNameOf(key: string): string | undefined {
+		const names = this.#journals.get(key)?.flatMap(({ batch }) => summarize(decoded(batch)).name ?? []);
+		return names?.at(-1);
 	}
 
 	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */

@@ -86,9 +86,9 @@ export class NodeRecord {
 			.slice(-MAX_EVICTED_PEERS);
 	}
 
-	setReachable(isReachable: boolean | null, reason: string, isLocked = false): void {
-		if (isReachable === false && this.isReachable === true) this.silentSince = nowSeconds();
-		if (isReachable === true) this.silentSince = null;
+	setReachable(isReachable: boolean, reason: string, isLocked: boolean): void {
+		if (!isReachable && this.isReachable === true) this.silentSince = nowSeconds();
+		if (isReachable) this.silentSince = null;
 		this.isReachable = isReachable;
 		this.reason = reason;
 		this.isLocked = isLocked;

@@ -2,10 +2,12 @@
 import { fieldsOf } from "../../common/loose-json.ts";
 import type { Message } from "../../status/message-entries.ts";
 import { findKey } from "../../status/finds.ts";
+import { type Find, mergeAnnouncement } from "../../status/merge-finds.ts";
+import type { MessageEntry } from "../../status/observations.ts";
 import { formatClock } from "../common/format.ts";
-import { isIntroduction, type Line, type LineGroup } from "../model/log-lines.ts";
+import { isCopyOf, isIntroduction, type Line, type LineGroup } from "../model/log-lines.ts";
 import { presentationOf } from "../model/message-types.ts";
-import { network } from "../model/network.ts";
+import { LOSING_PRIME, network } from "../model/network.ts";
 import { CallDetails } from "./call-details.tsx";
 import { type LogProps, textOf, wasSentAsCatchUp } from "./log.tsx";
 
@@ -56,7 +58,7 @@ export function LogFilter({ view, redraw }: LogProps) {
 export function SelectedRow({ view, redraw }: LogProps) {
 	if (view.selection === null) {
 		const more = network.cluster?.assignment == null ? "" : ", and to see what your code did with it";
-		return <p class="selection soft">{`Select a row to follow that message through all logs${more}.`}</p>;
+		return <div class="selection soft">{`Select a row to follow that message through all logs${more}.`}</div>;
 	}
 	const { node, line } = view.selection;
 	const call = view.callsOf(node).get(line);
@@ -107,21 +109,34 @@ function Explanation({ message }: { readonly message: Message }) {
 	if (find === undefined && isIntroduction(message)) {
 		return <>{`Every node knows the prime for 2, so this PRIME only introduces ${network.nameOf(msg_originator)}.`}</>;
 	}
+	const loser = find === undefined && type === "PRIME" ? replayFromLogs(message) : null;
+	const replay = (): void => {
+		network.losingPrime = loser ?? undefined;
+		network.replayedKey = find === undefined ? LOSING_PRIME : findKey(find);
+	};
 	const purpose = type === "PRIME" && message.ttl === 0 ? LAST_HOP : `A ${type} ${presentationOf(type).purpose}.`;
 	return (
 		<>
 			{wasSentAsCatchUp(message) ? CATCH_UP : purpose}{" "}
-			{find !== undefined && (
-				<a
-					href="#gossip"
-					onClick={() => {
-						network.replayedKey = findKey(find);
-					}}
-				>
+			{(find ?? loser) !== null && (
+				<a href="#gossip" onClick={replay}>
 					Replay
 				</a>
 			)}
 		</>
+	);
+}
+
+/** Merges the logged copies of a PRIME that the server does not report, because it has lost a tie. */
+function replayFromLogs(message: Message): Find | null {
+	const exponent = message.data ?? 0;
+	const reports = network.nodes.map(({ id, entries }) => {
+		const messages = entries.filter((line) => isCopyOf(message, line)).map(({ raw }) => raw as MessageEntry);
+		return [id!, { exponent, finder: null, agreed: null, tested: false, messages }] as const;
+	});
+	return mergeAnnouncement(
+		{ exponent, reports: new Map(reports), revision: 0 },
+		`${message.msg_originator}:${message.msg_id}`,
 	);
 }
 

@@ -1,5 +1,6 @@
 // The buttons on a node's card (cards.tsx). Sleep, Wake up and Reset are commands to the node itself; Kill, Start and
 // cutting a link go to its cluster.
+import { ActionMenu } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -44,27 +45,13 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	);
 }
 
-/**
- * Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from connecting later. The
- * value of each option is its command.
- */
+/** Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from connecting later. */
 function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);
-	const onChoose = ({ currentTarget: menu }: { currentTarget: HTMLSelectElement }): void => {
-		void send(menu.value);
-		menu.value = "";
-	};
-	return (
-		<select aria-label={`Cut or restore a link to ${name}`} value="" onChange={onChoose}>
-			<option value="">Cut link</option>
-			{others.map((other) => {
-				const isCut = network.isCut(id, other.id!);
-				return (
-					<option key={other.index} value={`cluster/${isCut ? "mend" : "cut"}/${id}/${other.id}`}>
-						{`${isCut ? "Restore" : "Cut"} the link to ${other.name}`}
-					</option>
-				);
-			})}
-		</select>
-	);
+	const actions = others.map((other) => {
+		const [verb, command] = network.isCut(id, other.id!) ? ["Restore", "mend"] : ["Cut", "cut"];
+		const path = `cluster/${command}/${id}/${other.id}`;
+		return { id: path, text: `${verb} the link to ${other.name}`, run: () => void send(path) };
+	});
+	return <ActionMenu label={`Cut or restore a link to ${name}`} placeholder="Cut link" actions={actions} />;
 }

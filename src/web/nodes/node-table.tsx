@@ -28,6 +28,7 @@ export function NodeTable({ nodes, chosen, onToggle }: NodeTableProps) {
 			<th scope="row" style={{ color: nodeColour(node.index) }}>
 				<input type="checkbox" checked={chosen.includes(node)} aria-label={`Show the card of ${node.name}`} />
 				{node.name}
+				{network.conditionOf(node) === "paused" && <span class="soft"> paused</span>}
 			</th>
 			<StateCells node={node} />
 		</tr>
@@ -46,10 +47,10 @@ export function NodeTable({ nodes, chosen, onToggle }: NodeTableProps) {
 
 function StateCells({ node }: { readonly node: NodeRecord }) {
 	const condition = node.index === -1 ? "does not report to this dashboard" : network.conditionOf(node);
-	if (condition !== "awake") {
+	if (node.index === -1 || !network.isAwake(node)) {
 		return (
 			<td colSpan={3} class={condition === "stopped" ? "bad" : "soft"}>
-				{network.isUnreadable(node) ? "cannot be read" : condition}
+				{condition}
 			</td>
 		);
 	}

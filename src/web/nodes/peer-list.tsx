@@ -14,7 +14,7 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	const evicted = node.evictedPeers.toSorted((a, b) => a - b);
 
 	// For a stopped node, freeze the peers' ages at the time of its last report.
-	const now = node.isReachable === true ? nowSeconds() : node.stateReceivedAt / 1_000;
+	const now = node.isReachable === true && !network.isServerLost ? nowSeconds() : node.stateReceivedAt / 1_000;
 	const ids = [...peers.keys()].filter((peer) => network.presentIdOf(peer) === peer).toSorted((a, b) => a - b);
 	const { direct = [], indirect = [] } = Object.groupBy(ids, (peer) => (isDirect(state, peer) ? "direct" : "indirect"));
 

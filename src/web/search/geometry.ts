@@ -1,49 +1,11 @@
-// The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of
-// the "strip" (strip.tsx), a stacked column chart that shows how much of each part of the search range is done.
+// The geometry of the "strip" (strip.tsx), a stacked column chart that shows how much of each part of the search range
+// is done. Pure functions.
 import { sum } from "../../common/sum.ts";
 import type { ShownStrip } from "../../status/reading.ts";
-import { formatClock, formatCompact, formatInt, formatMinute } from "../common/format.ts";
-
-const MINUTE = 60;
-const HOUR = 3_600;
-const DAY = 86_400;
-/** The possible intervals between two ticks of a time axis, in seconds. */
-const TICK_INTERVALS = [
-	10,
-	30,
-	...[1, 2, 5, 15, 30].map((minutes) => minutes * MINUTE),
-	...[1, 3, 6, 12].map((hours) => hours * HOUR),
-	...[1, 2, 7, 30, 90, 365].map((days) => days * DAY),
-];
-const MIN_TICK_DISTANCE = 90;
-const DATE_FORMAT = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
-const MONTH_FORMAT = new Intl.DateTimeFormat("en-GB", { month: "short", year: "numeric" });
-
-/** Chooses the ticks of a time axis, which is extended to at least a minute. All times are Unix seconds. */
-export function timeAxis(start: number, to: number, width: number) {
-	const from = Math.min(start, to - MINUTE);
-	const minInterval = (to - from) / Math.max(2, Math.floor(width / MIN_TICK_DISTANCE));
-	const interval = TICK_INTERVALS.find((candidate) => candidate >= minInterval) ?? minInterval;
-
-	// Ticks are at round local times. After a change to or from summer time they are an hour off.
-	const offset = new Date(from * 1_000).getTimezoneOffset() * MINUTE;
-	const labelOf = (at: number): string => {
-		if (interval < MINUTE) return formatClock(at);
-		if (interval > 30 * DAY) return MONTH_FORMAT.format(at * 1_000);
-		const isMidnight = (at - offset) % DAY === 0;
-		return interval >= DAY || isMidnight ? DATE_FORMAT.format(at * 1_000) : formatMinute(at);
-	};
-
-	const ticks: { at: number; text: string }[] = [];
-	for (let at = Math.ceil((from - offset) / interval) * interval + offset; at <= to; at += interval) {
-		ticks.push({ at, text: labelOf(at) });
-	}
-
-	return { from, to, ticks };
-}
+import { formatCompact, formatInt } from "../common/format.ts";
 
 /** Rounds up to 1, 2 or 5 times a power of ten. */
-export function roundStep(value: number): number {
+function roundStep(value: number): number {
 	const power = 10 ** Math.floor(Math.log10(value));
 	return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= value) ?? value;
 }

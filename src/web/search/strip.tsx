@@ -2,9 +2,8 @@
 // exponents, and shows what fraction of them is open, factored, tested and so on. Dots above it mark primes, and a
 // vertical line marks the frontier, the lowest open exponent. The lane below it shows which node works where, according
 // to the leases by which nodes reserve exponents.
-import { sum } from "../../common/sum.ts";
 import type { ShownSearch, ShownState, ShownStrip } from "../../status/reading.ts";
-import { formatInt, nodeColour, plural } from "../common/format.ts";
+import { formatInt, nodeColour, plural, truncate } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -55,9 +54,6 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 
 	return (
 		<figure class="strip">
-			<figcaption>
-				Exponents <span class="soft">{`${range}, as reported by ${reporter.label}`}</span>
-			</figcaption>
 			<div ref={box}>
 				<svg {...svgSize(AXIS_TOP + AXIS_HEIGHT)} aria-hidden="true">
 					{Object.entries(stripPaths(strip, width, COLUMN_HEIGHT)).map(([state, d]) => (
@@ -95,25 +91,21 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 			<ul class="legend wrap small" aria-label="Legend">
 				{Object.entries(STATE_LABELS).map(([state, label]) => legendItem("", `var(--${state})`, label))}
 				{legendItem("dot", "var(--ink)", "prime")}
-				{legendItem("bar", "var(--ink)", "frontier")}
-				{workingNodes.map((node) => legendItem("lane", nodeColour(node.index), `${node.name.slice(0, 24)} working`))}
-				{otherCount > 0 && legendItem("lane", nodeColour(-1), `${plural(otherCount, "other")} working`)}
+				{search.frontier !== null && legendItem("bar", "var(--ink)", `lowest open: ${formatInt(search.frontier)}`)}
+				{workingNodes.map((node) => legendItem("lane", nodeColour(node.index), `taken by ${truncate(node.name, 24)}`))}
+				{otherCount > 0 && legendItem("lane", nodeColour(-1), `taken by ${plural(otherCount, "other")}`)}
 			</ul>
-			<p class="sr-only">{`Exponents from ${range}: ${describeStrip(search, strip, holders)}`}</p>
+			<p class="sr-only">{`Exponents from ${range}: ${describeStrip(search, holders)}`}</p>
 		</figure>
 	);
 }
 
 /** The content of the strip as text, for screen readers. */
-function describeStrip(search: ShownSearch, strip: ShownStrip, holders: readonly (NodeRecord | undefined)[]): string {
-	const total = (counts: readonly number[]): string => formatInt(sum(counts));
+function describeStrip(search: ShownSearch, holders: readonly (NodeRecord | undefined)[]): string {
 	const leases = search.leases.map(({ key, cells: blocks, from }, index) => {
 		const holder = holders[index]?.name ?? `key ${key}`;
-		return `${holder} is working on ${plural(blocks, "block")} from ${formatInt(from)}`;
+		return `${holder} has taken ${plural(blocks, "block")} from ${formatInt(from)}`;
 	});
 	const frontier = search.frontier === null ? "All are done." : `All below ${formatInt(search.frontier)} are done.`;
-	return (
-		`${total(strip.factored)} factored, ${total(strip.tested)} tested once, ${total(strip.double_checked)} double-checked, ` +
-		`${total(strip.primes)} prime, ${total(strip.disputed)} disputed, ${total(strip.open)} open. ${frontier} ${leases.join("; ")}`
-	);
+	return `${frontier} ${leases.join("; ")}`;
 }

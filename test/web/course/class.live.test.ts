@@ -123,6 +123,35 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		},
 	);
 
+	test("a student stays the same person through a reload and a second tab", { tags: "long" }, async () => {
+		await stop();
+		await start();
+		const url = `http://127.0.0.1:${visitors}/?name=Ben`;
+		const { page } = await openPage(browser, url);
+		await write(page, solutionOf("js"));
+		const { id } = await until("Ben has joined", () => student("Ben"));
+		const largestOf = async (node: number) => (await getJson<NodeState>(`${node}/state`)).biggest_prime;
+		await until("Ben has found primes", async () => (await largestOf(Number(options[1]))) >= 5);
+
+		const second = await page.context().newPage();
+		await second.goto(url);
+		await page.getByRole("heading", { name: "Your node has moved to another tab" }).waitFor();
+		await second.getByText(`Ben: your function runs node ${id}.`).waitFor();
+
+		// The new tab's node takes up where the old one left off, although it is the finder of that prime.
+		const record = await largestOf(Number(options[1]));
+		const firstLarge = await until("the node has a prime again", async () => {
+			const { discoveries } = await getJson<NodeState>(`${id}/state`);
+			return discoveries.some(({ exponent }) => exponent >= record) && discoveries;
+		});
+		expect(firstLarge.length).toBeLessThanOrEqual(2);
+		expect((await getJson<ClusterState>("cluster")).lesson!.students).toHaveLength(1);
+
+		const namesake = await openPage(browser, url);
+		await namesake.page.getByText("Ben 2: your function runs node").waitFor();
+		await Promise.all(browser.contexts().map((context) => context.close()));
+	});
+
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
 		const socket = connect(Number(options.at(options.indexOf("--port") + 1)), "127.0.0.1");
 		sendMessage(socket, { type: "joins", name: "Emil", key: "1" });

@@ -98,6 +98,30 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		expect(await page.getByRole("rowheader").allTextContents()).toEqual(["ann", "bob", "Zo\u00EB (41)"]);
 	});
 
+	test("grades a zip that is dropped anywhere, and keeps its results after Back", async () => {
+		const page = await context.newPage();
+		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+		const zip = await zipOf({ "Ann.js": solutionOf("js"), "Bob.js": solutionOf("js") });
+		const dataTransfer = await page.evaluateHandle(`{
+			const transfer = new DataTransfer();
+			transfer.items.add(new File([new Uint8Array([${[...zip].join()}])], "class.zip"));
+			transfer;
+		}`);
+		await expect
+			.poll(async () => {
+				await page.getByRole("heading", { name: "Grade submissions" }).dispatchEvent("drop", { dataTransfer });
+				return page.getByText("Chosen: class.zip").count();
+			})
+			.toBe(1);
+		await page.getByText("as CSV").waitFor();
+
+		await page.getByRole("link", { name: "Exercise" }).click();
+		await page.getByRole("textbox", { name: "respond" }).waitFor();
+		await page.goBack();
+		await page.getByText("as CSV").waitFor();
+		expect(await page.getByText("8 of 8").count()).toBe(2);
+	});
+
 	test("grades again when a template is added or removed", async () => {
 		const files = writeFolder(bed.folder(), { "ann/respond.js": "", "ann/example.js": solutionOf("js") });
 		const page = await context.newPage();

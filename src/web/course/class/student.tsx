@@ -2,6 +2,7 @@
 // given to their real node in the class's network.
 import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../../common/ui.tsx";
+import { Moved } from "../../join/stopped.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
 import type { Task } from "../../../teaching/exercise/functions.ts";
 import { loadInterpreter } from "../exercise/python-files.ts";
@@ -15,12 +16,14 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 	// A visit always starts with the exercise. The student's node keeps running the exercise's function during the
 	// challenge.
 	const [task, setTask] = useState<Task>("exercise");
+	if (node.hasMoved) return <Moved />;
+
 	return (
 		<Exercise
 			task={task}
 			intro={
 				<>
-					<Status name={name} node={node} />
+					<Status node={node} />
 					{task === "challenge" && <button onClick={() => setTask("exercise")}>Back to the exercise</button>}
 				</>
 			}
@@ -37,7 +40,7 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 	);
 }
 
-function Status({ name, node }: { readonly name: string; readonly node: StudentNode }) {
+function Status({ node }: { readonly node: StudentNode }) {
 	let problem = node.error === "" ? "" : `But ${node.error}.`;
 	// Remind the student to save: browsers store drafts per origin, so they are not available at a new class address.
 	if (node.id !== null && !node.isConnected) {
@@ -46,7 +49,7 @@ function Status({ name, node }: { readonly name: string; readonly node: StudentN
 	return (
 		<p class="student-status soft">
 			<span role="status">
-				<b>{name}</b>
+				<b>{node.shownName}</b>
 				{node.id === null ? " is joining the class." : `: your function runs node ${node.id}.`}{" "}
 				<span class="bad">{problem}</span>
 			</span>

@@ -1,12 +1,13 @@
 // The grading page, where a lecturer grades a folder of submissions (gossip.html#grade). The files are read in the
 // browser and run in its sandbox (sandbox.ts); nothing is uploaded.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect } from "preact/hooks";
 import { REQUIRED_RULES } from "../../../teaching/exercise/rules.ts";
 import { describeClass, DownloadError } from "../../../teaching/grading/download.ts";
 import { describeUpload } from "../../../teaching/grading/feedback-files.ts";
 import { describeChoices, gradeClass } from "../../../teaching/grading/grade-class.ts";
 import { type Layout, LAYOUTS } from "../../../teaching/grading/layouts.ts";
 import { GradingError } from "../../../teaching/grading/supervise.ts";
+import { useRedraw } from "../../common/ui.tsx";
 import { type ChosenFile, readChosenFiles } from "./chosen-files.ts";
 import { type Progress, Results } from "./results.tsx";
 import { gradeInSandbox } from "./sandbox.ts";
@@ -22,21 +23,41 @@ interface Choice {
 /** The most submissions graded concurrently. All Python workers share the page's process, and each may use 512 MiB. */
 const MAX_GRADERS = 4;
 
+// The grading lives outside the component, so that it goes on while the lecturer looks at the exercise.
+let choice: Choice = { files: [], template: [], layout: "auto" };
+let progress: Progress | null = null;
+let latestRun = new AbortController();
+let redraw = (): void => {};
+
+function choose(next: Choice): void {
+	choice = next;
+	redraw();
+	if (next.files.length === 0) return;
+
+	latestRun.abort();
+	const run = (latestRun = new AbortController());
+	void grade(next, run.signal, (shown) => {
+		if (run === latestRun) progress = shown;
+		redraw();
+	});
+}
+
+/** Grades the files that are dropped anywhere but on a file input, which takes them itself. */
+function onDrag(event: DragEvent): void {
+	if (event.target instanceof HTMLInputElement) return;
+	event.preventDefault();
+
+	const files = event.type === "drop" ? [...event.dataTransfer!.files] : [];
+	if (files.length > 0) choose({ ...choice, files });
+}
+
 export function Grading() {
-	const [choice, setChoice] = useState<Choice>({ files: [], template: [], layout: "auto" });
-	const [progress, setProgress] = useState<Progress | null>(null);
-
-	/** Aborts the latest grading run when the user chooses other files or leaves the page. */
-	const latestRun = useRef(new AbortController());
-	useEffect(() => () => latestRun.current.abort(), []);
-
-	const choose = (next: Choice): void => {
-		setChoice(next);
-		if (next.files.length === 0) return;
-		latestRun.current.abort();
-		const run = (latestRun.current = new AbortController());
-		void grade(next, run.signal, (shown) => run === latestRun.current && setProgress(shown));
-	};
+	redraw = useRedraw();
+	useEffect(() => {
+		const listening = new AbortController();
+		for (const type of ["dragover", "drop"] as const) addEventListener(type, onDrag, { signal: listening.signal });
+		return () => listening.abort();
+	}, []);
 
 	const onChosen =
 		(field: "files" | "template") =>
@@ -51,9 +72,9 @@ export function Grading() {
 			<a href="#exercise">Exercise</a>
 			<h1>Grade submissions</h1>
 			<p>
-				Choose the zip from your learning platform, or a folder with one file or subfolder per student. Solutions can be
-				in Python, TypeScript or JavaScript. Nothing is uploaded. Each submission runs in isolation, without access to
-				your files or the network.
+				Choose or drop the zip from your learning platform, or choose a folder with one file or subfolder per student.
+				Solutions can be in Python, TypeScript or JavaScript. Nothing is uploaded. Each submission runs in isolation,
+				without access to your files or the network.
 			</p>
 			<p class="wrap">
 				<label class="chooser">
@@ -95,7 +116,7 @@ export function Grading() {
 					</>
 				)}
 			</p>
-			{progress !== null && <Results {...progress} onStop={() => latestRun.current.abort()} />}
+			{progress !== null && <Results {...progress} onStop={() => latestRun.abort()} />}
 			<p class="soft">
 				A submission is finished when it passes these rules from the original exercise. All other rules are a bonus.
 			</p>
@@ -113,8 +134,8 @@ async function grade(
 	signal: AbortSignal,
 	show: (progress: Progress) => void,
 ): Promise<void> {
-	let progress: Progress = { stage: "reading", rows: [], total: 0, notes: [], error: "" };
-	const update = (changes: Partial<Progress>): void => show((progress = { ...progress, ...changes }));
+	let latest: Progress = { stage: "reading", rows: [], total: 0, notes: [], error: "" };
+	const update = (changes: Partial<Progress>): void => show((latest = { ...latest, ...changes }));
 	update({});
 
 	try {
@@ -125,7 +146,7 @@ async function grade(
 		const count = Math.min(MAX_GRADERS, navigator.hardwareConcurrency || 1);
 		const graders = Array.from({ length: count }, () => gradeInSandbox);
 		const rows = await gradeClass(found.works, { graders, signal, onProgress: (soFar) => update({ rows: soFar }) });
-		const notes = [...progress.notes, ...describeChoices(rows), ...describeUpload(rows)];
+		const notes = [...latest.notes, ...describeChoices(rows), ...describeUpload(rows)];
 		update({ stage: signal.aborted ? "stopped" : "done", rows, notes });
 	} catch (error) {
 		if (!(error instanceof GradingError || error instanceof DownloadError)) throw error;

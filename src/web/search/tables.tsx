@@ -1,0 +1,76 @@
+// The tables of the view "Search". Their rows are those of `gimps-node status` (status/describe/), combined for all
+// nodes that report to the dashboard.
+import { memberTable } from "../../status/describe/club-overview.ts";
+import type { OverviewRow, OverviewTable } from "../../status/describe/overview-parts.ts";
+import { resultRow, testRows } from "../../status/describe/overview.ts";
+import { LATEST_RESULTS } from "../../status/node-state.ts";
+import type { ShownState } from "../../status/reading.ts";
+import { TableHead } from "../common/ui.tsx";
+import { network } from "../model/network.ts";
+import { activityOf } from "../nodes/node-state.tsx";
+
+/** A row for each worker's test, or else one that says what the node does. */
+export function workerTable(now: number | null): OverviewTable {
+	const rows = network.nodes.flatMap((node): OverviewRow[] => {
+		const tests = network.isAwake(node) ? testRows(node.state!, now) : [];
+		const start = [node.name, activityOf(node)];
+		if (tests.length === 0) return [{ cells: [...start, "", "", ""] }];
+		return tests.map((test) => ({ ...test, cells: [...start, ...test.cells] }));
+	});
+	return { title: "Workers", columns: ["Node", "State", "Number", "Stage", "Finishes"], rows, notes: [] };
+}
+
+/** The members as `reporter` knows them. A node that reports to the dashboard knows its own state better. */
+export function membersOf(reporter: ShownState, now: number | null): OverviewTable {
+	const table = memberTable(reporter, now);
+	const rows = table.rows.map((row): OverviewRow => {
+		const node = network.nodes.find(({ name }) => name === row.cells[0]);
+		if (node === undefined) return row;
+
+		const cells = row.cells.with(1, activityOf(node)).with(-1, "on this dashboard");
+		return { cells, tone: now !== null && network.conditionOf(node) === "awake" ? "good" : "idle" };
+	});
+	return { ...table, rows };
+}
+
+export function resultTable(): OverviewTable {
+	const results = network.nodes.flatMap(({ name, state }) =>
+		(state?.hunt?.results ?? []).map((result) => ({ ...result, name })),
+	);
+	const latest = results.toSorted((a, b) => b.timestamp - a.timestamp).slice(0, LATEST_RESULTS);
+	const rows = latest.map((result) => ({ cells: [...resultRow(result).cells, result.name] }));
+	return { title: "Latest results", columns: ["Number", "Result", "When", "Node"], rows, notes: [] };
+}
+
+export function Table({ title, columns, rows, notes }: OverviewTable) {
+	if (rows.length === 0) return null;
+
+	const drawRow = ({ cells: [first, ...others], tone, share }: OverviewRow) => (
+		<tr>
+			<th scope="row">
+				{tone !== undefined && <span class={`tone ${tone}`} />}
+				<bdi>{first}</bdi>
+			</th>
+			{others.map((cell, index) => (
+				<td data-column={columns[index + 1]} data-empty={cell === "" || undefined}>
+					{share !== undefined && columns[index + 1] === "Stage" && <progress value={share} aria-hidden="true" />}
+					{cell}
+				</td>
+			))}
+		</tr>
+	);
+	return (
+		<section aria-label={title}>
+			<h2>{title}</h2>
+			<table>
+				<TableHead names={columns} />
+				<tbody>{rows.map(drawRow)}</tbody>
+			</table>
+			<Notes notes={notes} />
+		</section>
+	);
+}
+
+export function Notes({ notes }: Pick<OverviewTable, "notes">) {
+	return notes.length === 0 ? null : <p class="small notes">{notes.join(" ")}</p>;
+}
