@@ -1,20 +1,25 @@
 // The tables of the view "Search". Their rows are those of `gimps-node status` (status/describe/), combined for all
 // nodes that report to the dashboard.
 import { memberTable } from "../../status/describe/club-overview.ts";
-import type { OverviewRow, OverviewTable } from "../../status/describe/overview-parts.ts";
+import type { OverviewRow, OverviewTable, Tone } from "../../status/describe/overview-parts.ts";
 import { resultRow, testRows } from "../../status/describe/overview.ts";
 import { LATEST_RESULTS } from "../../status/node-state.ts";
 import type { ShownState } from "../../status/reading.ts";
 import { TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
+import type { NodeRecord } from "../model/node-record.ts";
 import { activityOf } from "../nodes/node-state.tsx";
+
+function toneOf(node: NodeRecord, now: number | null): Tone {
+	return now !== null && network.conditionOf(node) === "awake" ? "good" : "idle";
+}
 
 /** A row for each worker's test, or else one that says what the node does. */
 export function workerTable(now: number | null): OverviewTable {
 	const rows = network.nodes.flatMap((node): OverviewRow[] => {
 		const tests = network.isAwake(node) ? testRows(node.state!, now) : [];
 		const start = [node.name, activityOf(node)];
-		if (tests.length === 0) return [{ cells: [...start, "", "", ""] }];
+		if (tests.length === 0) return [{ cells: [...start, "", "", ""], tone: toneOf(node, now) }];
 		return tests.map((test) => ({ ...test, cells: [...start, ...test.cells] }));
 	});
 	return { title: "Workers", columns: ["Node", "State", "Number", "Stage", "Finishes"], rows, notes: [] };
@@ -28,8 +33,10 @@ export function membersOf(reporter: ShownState, now: number | null): OverviewTab
 		if (node === undefined) return row;
 
 		const cells = row.cells.with(1, activityOf(node)).with(-1, "on this dashboard");
-		return { cells, tone: now !== null && network.conditionOf(node) === "awake" ? "good" : "idle" };
+		return { cells, tone: toneOf(node, now) };
 	});
+	// Each node lists itself first, so with several the order would change with the reporter.
+	if (network.nodes.length > 1) rows.sort((a, b) => a.cells[0]!.localeCompare(b.cells[0]!));
 	return { ...table, rows };
 }
 
