@@ -45,7 +45,7 @@ interface Options {
 }
 
 const NO_SANDBOX =
-	"Files are not sandboxed: they run with your permissions. For other people's files, use the grading page: run gimps-node page gossip.html, then open gossip.html#grade";
+	"Files are not sandboxed: they can use the network. For other people's files, use the grading page: run gimps-node page gossip.html, then open gossip.html#grade";
 /** The memory that one grader needs in the worst case, when a submission reaches its memory limit. */
 const GRADER_BYTES = 900 * 2 ** 20;
 

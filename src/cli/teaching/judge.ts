@@ -129,7 +129,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 				switchOption("test 25 copies as a network (levels 8 to 11); ignores --level, --check and the timing options"),
 			)
 			.usage(
-				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked against the rules of the exercise. They are not sandboxed: they run with your permissions.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
+				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked against the rules of the exercise. They are not sandboxed: they can use the network.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
 			),
 	examples: [
 		["$0 judge respond.py", "show which rules pass, with advice on the next one"],

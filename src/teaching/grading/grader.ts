@@ -3,7 +3,10 @@
 // process. With a child process, either failure affects only one submission.
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { extname } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { createRequire } from "node:module";
+import { extname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Language } from "../exercise/languages.ts";
 import type { Job } from "./grade-submission.ts";
 import type { ProcessMessage } from "./grading-process.ts";
@@ -14,11 +17,7 @@ import { GradingError, gradeWith, type Run } from "./supervise.ts";
 import { isV8Flag } from "../../platform/v8-flags.ts";
 
 const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta.url);
-/**
- * Node's permission flags. Even code that gains access to Node's modules cannot leave files or processes behind for
- * later submissions.
- */
-const READ_ONLY = ["--permission", "--allow-fs-read=*", "--allow-worker", "--no-warnings"];
+const PACKAGE = fileURLToPath(new URL("../../../", import.meta.url));
 /**
  * V8's flags for each language's grading process. Python's threads are too short-lived to repay much optimization, so
  * JavaScript is not optimized there, and a function of the interpreter only once it has run for a while.
@@ -56,7 +55,7 @@ export class Grader {
 		let child = this.#processes.get(language);
 		if (child?.connected !== true) {
 			child = fork(MAIN, {
-				execArgv: [...READ_ONLY, ...FLAGS[language].filter(isV8Flag)],
+				execArgv: [...permissionFlags(), ...FLAGS[language].filter(isV8Flag)],
 				stdio: ["ignore", "ignore", "pipe", "ipc"],
 			});
 			this.#processes.set(language, child);
@@ -76,6 +75,20 @@ export class Grader {
 			}
 		}
 	}
+}
+
+/**
+ * Node's permission flags. Even code that gains access to Node's modules can read only this package and its
+ * dependencies, and cannot leave files or processes behind for later submissions. The package's top folder is left out,
+ * because a clone may hold grades and submissions.
+ */
+export function permissionFlags(): string[] {
+	const own = ["package.json", "src", "dist"].map((name) => join(PACKAGE, name));
+	const dependencies = createRequire(import.meta.url).resolve.paths("pyodide") ?? [];
+	const paths = [...own, ...dependencies].filter(existsSync).flatMap((path) => [path, realpathSync(path)]);
+	// Yarn's Plug'n'Play loads packages from archives anywhere on the disk.
+	const readable = "pnp" in process.versions ? ["*"] : [...new Set(paths)];
+	return ["--permission", ...readable.map((path) => `--allow-fs-read=${path}`), "--allow-worker", "--no-warnings"];
 }
 
 function runIn(child: ChildProcess, job: Job, abandoned?: AbortSignal): Promise<Run> {
