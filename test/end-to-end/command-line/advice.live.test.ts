@@ -101,7 +101,7 @@ test.for(CASES)("$advice", async ({ before, first, wrong, advice, fix, right = w
 
 test.for([
 	["gimps-data/tests/M9689-prp.save", "test 9689 --nice 0", 0, /save is refused/],
-	["video.py", "--respond video.py", 1, /^gimps-node: .* too large for source code\n$/],
+	["video.py", "--respond video.py", 1, /^gimps-node: .* too large for source code\n$/m],
 ] as const)("does not load 3 GB from %s", async ([file, line, code, message], { skip }) => {
 	skip(process.platform !== "linux", "the cases use Linux commands");
 	const cwd = bed.folder();

@@ -80,13 +80,13 @@ describe("a node", skipFor(skipReason), () => {
 		expect(await search(4_500).ended).toMatchObject({ code: 0 });
 	});
 
-	test("that is running shows another user its results with --all, and otherwise refers to its owner", async () => {
+	test("whose owner has opened its folder shows another user its results with --all, and otherwise refers to its owner", async () => {
 		const folder = bed.folder();
 		chownSync(folder, USER, USER);
 		chmodSync(folder, 0o755);
 
 		const args = ["--data-dir", folder, "--workers", "1", "--from", "4253", "--to", "4253", "--nice", "0"];
-		await bed.node(args, { tied: false, program: [...AS_USER, process.execPath, CLI] });
+		const { port } = await bed.node(args, { tied: false, program: [...AS_USER, process.execPath, CLI] });
 
 		const results = async (...more: string[]): Promise<string> => {
 			// The database is read in place, so no temporary folder is needed.
@@ -97,6 +97,8 @@ describe("a node", skipFor(skipReason), () => {
 			});
 			return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
 		};
+		expect(await results("--all")).toMatch(/^1 .*that this user can read/);
+		chmodSync(join(folder, `node-${port}`), 0o755);
 		await expect.poll(() => results("--all")).toMatch(/^0 .*"exponent":4253/);
 		expect(await results()).toMatch(/^1 .*identity.pem belongs to user 61234, .*; run it as the owner,/);
 	});
