@@ -12,7 +12,9 @@ import { tooNewInScript, tooNewInSources, tooNewInStyles } from "./too-new.ts";
 const read = (path: string): string => readFileSync(`${ROOT}${path}`, "utf8");
 /** Without these a page only looks a little different. */
 const COSMETIC_STYLES =
-	/^(cursor|outline|accent-color|resize|scrollbar-|text-wrap|overscroll-behavior|user-select|::?marker)/;
+	/^(cursor|outline|accent-color|resize|scrollbar-|text-wrap|text-size-adjust|overscroll-behavior|user-select|::?marker)/;
+/** The code that uses these first tests whether the browser has them. */
+const isDetected = (use: string): boolean => /(Uint8Array\.fromBase64|HTMLSelectElement\.showPicker)$/.test(use);
 const essential = (styles: string): string[] =>
 	tooNewInStyles(styles).filter((feature) => !COSMETIC_STYLES.test(feature));
 
@@ -20,7 +22,9 @@ test("the served pages and their workers", () => {
 	const files = readdirSync(`${ROOT}dist/page/assets`).filter((file) => /\.(js|css)$/.test(file));
 	expect(files.join()).toContain("node-worker");
 	const check = (file: string): string[] =>
-		(file.endsWith(".js") ? tooNewInScript : essential)(read(`dist/page/assets/${file}`));
+		(file.endsWith(".js") ? tooNewInScript : essential)(read(`dist/page/assets/${file}`)).filter(
+			(use) => !isDetected(use),
+		);
 	expect(files.flatMap((file) => check(file).map((feature) => `${file}: ${feature}`))).toEqual([]);
 });
 
@@ -39,7 +43,9 @@ test("the sources of the pages", { tags: "long" }, () => {
 	const polyfills = read("src/web/compatibility/polyfills.js");
 	const isPolyfilled = (use: string): boolean =>
 		polyfills.includes(`${use.split(" ")[1]!.replace(".", ".prototype.")} ??=`);
-	expect(tooNewInSources(`${ROOT}src/web/tsconfig.json`).filter((use) => !isPolyfilled(use))).toEqual([]);
+	expect(
+		tooNewInSources(`${ROOT}src/web/tsconfig.json`).filter((use) => !isPolyfilled(use) && !isDetected(use)),
+	).toEqual([]);
 });
 
 describe("the check", () => {

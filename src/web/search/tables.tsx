@@ -32,7 +32,7 @@ export function membersOf(reporter: ShownState, now: number | null): OverviewTab
 		const node = network.nodes.find(({ name }) => name === row.cells[0]);
 		if (node === undefined) return row;
 
-		const cells = row.cells.with(1, activityOf(node)).with(-1, "on this dashboard");
+		const cells = row.cells.with(1, activityOf(node)).with(table.columns.indexOf("Last contact"), "on this dashboard");
 		return { cells, tone: toneOf(node, now) };
 	});
 	// Each node lists itself first, so with several the order would change with the reporter.
