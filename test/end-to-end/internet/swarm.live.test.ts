@@ -168,7 +168,7 @@ test.concurrent(
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("looking for others")]);
-		expect(node.log.filter(({ msg }) => msg.startsWith("table"))).toHaveLength(2);
+		expect(node.log.filter(({ msg }) => msg === "DHT unreachable" || msg === "table reached")).toHaveLength(2);
 		await close();
 	},
 );
