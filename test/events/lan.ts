@@ -54,8 +54,7 @@ export function daemonOf(clone: string): Program {
 		},
 		ready: /"listening"/,
 		linkChange: /"link (opened|closed)"/,
-		// The notice that the port is open follows from --host.
-		warning: /^(?!.*"open to all").*"level":([456]0|"(warn|error|fatal)")/,
+		warning: /"level":([456]0|"(warn|error|fatal)")/,
 		news: (exponent) => new RegExp(`^(?=.*"largest prime").*"exponent":${exponent}`, "m"),
 	};
 }

@@ -126,6 +126,7 @@ describe("the composed nodes on a network of their own", skipFor(skipReason), ()
 		const hosts = names.map((name) => new Host(name, services[name]!, { lab: lab!, bed }));
 		await untilConverged(hosts);
 		for (const host of hosts) expect(host.health(), host.name).toEqual({ status: 0, stderr: "" });
+		expect(hosts.flatMap(({ daemon }) => daemon.log.filter(({ level }) => level !== "info"))).toEqual([]);
 		// The page of the first node shows all of them.
 		for (const { id } of hosts) expect(await hosts[0]!.stateOf(id)).toMatchObject({ id, awake: true });
 
