@@ -73,13 +73,15 @@ interface SmallFileOptions {
 	readonly mode?: number;
 	/** Whether to fail, rather than take over, if the file belongs to another user. */
 	readonly mustKeepOwner?: boolean;
+	/** Whether other processes may write the same file at the same time. */
+	readonly isShared?: boolean;
 }
 
-/** Writes a small file atomically and synchronously. No other process may write the same file. */
+/** Writes a small file atomically and synchronously. */
 export function writeAtomicallySync(path: string, content: string | Uint8Array, options: SmallFileOptions = {}): void {
-	const { isDurable = true, mode, mustKeepOwner = false } = options;
+	const { isDurable = true, mode, mustKeepOwner = false, isShared = false } = options;
 	const old = mode === undefined ? statsOfFile(path) : undefined;
-	const temporary = `${path}.new`;
+	const temporary = isShared ? `${path}.${crypto.randomUUID()}.new` : `${path}.new`;
 	try {
 		rmSync(temporary, { force: true });
 		writeFileSync(temporary, content, { mode: mode ?? old?.mode, flush: isDurable });

@@ -69,7 +69,8 @@ export class Isolation {
 		const { patienceMs, state, emit } = this.#dependencies;
 		const { awake, addresses = [] } = state();
 		const wasGivenPeers = addresses.some(({ source, cause }) => source === "configured" && cause !== "self");
-		if (awake && (wasGivenPeers || this.#hasHadPeer))
-			emit("no-peers", { seconds_alone: patienceMs / 1_000, hint: HINT });
+		if (!awake || !(wasGivenPeers || this.#hasHadPeer)) return;
+
+		emit("no-peers", { seconds_alone: patienceMs / 1_000, hint: HINT });
 	}
 }

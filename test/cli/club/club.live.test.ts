@@ -1,5 +1,5 @@
 // Clubs on loopback, with a range that takes seconds.
-import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { parseInvitation } from "../../../src/cli/club/invitation.ts";
@@ -98,6 +98,8 @@ test("members that join at the same moment wait for each other's import of the i
 	// Holding the lock of the new database makes all of them meet it.
 	using holder = openSqlite(join(dataDir, "known.sqlite"));
 	holder.exec("BEGIN IMMEDIATE");
+	// A member must not touch the temporary file of another, for which this folder stands in.
+	mkdirSync(join(dataDir, "invitation.key.new"));
 	const options = ["--data-dir", dataDir, "--workers=0"];
 	const members = [0, 1, 2, 3].map((index) => bed.run(["join", file, `--port=${port + index}`, ...options]));
 	// A node without lists takes as long to start as they take to reach the database.
@@ -105,6 +107,8 @@ test("members that join at the same moment wait for each other's import of the i
 	holder.exec("COMMIT");
 
 	for (const member of members) await member.logged("node started");
+	await expect.poll(() => readdirSync(dataDir)).toContain("invitation.txt");
+	for (const member of members) expect((await member.end("SIGTERM")).code).toBe(0);
 	expect(members.flatMap(({ log }) => log.filter(({ msg }) => msg === "storage problem"))).toEqual([]);
 });
 
