@@ -40,7 +40,7 @@ class Response:
 
 
 # Without a limit, an endless loop that sends would exhaust a node's memory before its time is up.
-MAX_MESSAGES_PER_CALL = 10_000
+MAX_MESSAGES_PER_CALL = 2_000
 
 
 def send(peer, message):
