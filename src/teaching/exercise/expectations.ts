@@ -101,8 +101,11 @@ export function violationsOfRefused(testCase: Case, call: CallRecord, found: rea
 		if (rule !== null) return broken(rule, "send nothing", reminder);
 		if (input.msg_type === "PING") return broken("pong", "send a valid message", reminder);
 
-		// violationsOf() has compared every field of the first PRIME's copies.
-		return isAccountedFor || earlier.length > 0 ? [] : broken("forward", "send only valid copies", reminder);
+		// violationsOf() has compared every field of the first PRIME's copies. If no copy is due, other cases show the mistake.
+		const isCopyDue = testCase.peers.some((peer) => peer !== input.msg_forwarder);
+		return isAccountedFor || earlier.length > 0 || !isCopyDue
+			? []
+			: broken("forward", "send only valid copies", reminder);
 	});
 }
 

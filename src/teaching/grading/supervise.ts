@@ -2,8 +2,9 @@
 // does, there is a report within a bounded time: the worker may loop, crash, or send anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished } from "../exercise/rules.ts";
-import { adviceOnHang, describeHang, LARGEST_PRIME } from "../exercise/errors.ts";
+import { adviceOnHang, describeHang, LARGE_PRIME, LARGEST_PRIME } from "../exercise/errors.ts";
 import type { Language } from "../exercise/languages.ts";
+import { LARGE_TIME_FACTOR } from "../exercise/program.ts";
 import { LOAD_TIMEOUT_MS } from "../../respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
@@ -136,7 +137,8 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		if (call === null) loadMs += ms;
 		else totalMs += ms;
 
-		const limitMs = (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
+		const factor = language === "py" && kindOf(call) === LARGE_PRIME ? LARGE_TIME_FACTOR : 1;
+		const limitMs = factor * (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
 		if (call === undefined) {
 			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
 		} else if (callMs > limitMs) {
