@@ -1,7 +1,7 @@
 // Distinguishes the user's own node folders from copies that other members have handed over, so that
 // `gimps-node results` credits the right person. Nodes run only in numbered folders, so any other folder was copied in
-// by hand. It counts as somebody else's if the member name stored in it matches none of the user's nodes. Numbered
-// folders always count as the user's, since one person may use several names.
+// by hand. It counts as somebody else's if the member name stored in it matches none of the user's nodes. A copy may
+// also have kept its number, so numbered folders of different members cannot be exported together.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -18,6 +18,8 @@ export interface NodeFolders {
 	readonly handedOver: readonly string[];
 	/** Whether a folder in `handedOver` has no member name, and so may be the user's own. */
 	readonly isOwnerUnknown: boolean;
+	/** Why an export must not take all of `own` for the user's; undefined if it may. */
+	readonly conflict?: string | undefined;
 	/** Lines that tell the user whose results count as their own, if that is not obvious. */
 	readonly remarks: readonly string[];
 }
@@ -33,7 +35,7 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 		if (numbered.some((each) => memberIn(each).label === memberIn(node).label)) return true;
 		// A folder without a member name counts as the user's own. The exception is when the user has joined a club, since
 		// any member could then have supplied the folder.
-		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
+		return !memberIn(node).isNamed && !isInClub(node);
 	};
 
 	const own = chosen.filter(isOwn);
@@ -53,8 +55,24 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 		own: own.map(({ folder }) => folder),
 		handedOver: handedOver.map(({ folder }) => folder),
 		isOwnerUnknown: handedOver.some((node) => !memberIn(node).isNamed),
+		conflict: conflictAmong(numbered.length > 0 ? numbered : chosen),
 		remarks: remarks.map((line) => sanitize(line)),
 	};
+}
+
+/** Slurm jobs are exempt, because they name themselves. Outside a club, so is a node without a name. */
+function conflictAmong(nodes: readonly Occupant[]): string | undefined {
+	const compared = nodes.filter((node) => node.job === undefined && (memberIn(node).isNamed || isInClub(node)));
+	if (new Set(compared.map((node) => memberIn(node).label)).size <= 1) return undefined;
+
+	const remedy = compared.some(({ number }) => number !== null)
+		? "choose yours with --node, or name the folders of others after them, as in node-sophie"
+		: "choose yours with --data-dir";
+	return sanitize(`the folders of ${compared.map(describe).join(", ")} may belong to different people: ${remedy}`);
+}
+
+function isInClub({ folder }: Occupant): boolean {
+	return existsSync(join(folder, "..", COPY_FILE));
 }
 
 function describe(node: Occupant): string {

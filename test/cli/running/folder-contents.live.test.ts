@@ -75,7 +75,19 @@ test("an export leaves out the folder of another member, and says whose results 
 	expect(await run(ben, "results --mine")).not.toContain('"exponent":9719');
 
 	copy("node-2", "node-2");
-	expect(await run(ben, "results --export out")).toMatch(/Ben \(node-1\), Sophie \(node-2\).* count as yours/);
+	for (const args of ["", " --all"]) {
+		const refused = start(ben, `results --export out${args}`);
+		expect(await refused.ended).toMatchObject({ code: 1 });
+		expect(refused.stderr).toMatch(
+			/^[^\n]*Ben \(node-1\), Sophie \(node-2\) may belong to different people.*--node.*\n$/,
+		);
+	}
+	await run(ben, "results --export out --node 1");
+	expect(exported()).not.toContain("9719");
+
+	// The folder of a Slurm job may have any name.
+	writeFileSync(join(ben, "gimps-data/node-2/job.json"), JSON.stringify({ id: "7", index: "2", workDir: ben }));
+	await run(ben, "results --export out");
 	expect(exported()).toContain("9719");
 });
 

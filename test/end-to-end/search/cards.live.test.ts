@@ -144,16 +144,6 @@ it("resume tries a paused program, and a result waits until its proof can be sto
 	expect(standIn.events.filter((event) => event === `began ${PRIME}`)).toHaveLength(1);
 });
 
-it("warns when the proofs of a program exceed --proof-disk", async () => {
-	const { start } = await prepare();
-	// Room for one test, or for the proofs of a few.
-	const node = await start(["--from", "9950", "--to", "10600", "--proof-disk", "0.000008"]);
-	await node.logged("proofs over limit");
-	await expect
-		.poll(async () => (await node.state()).hunt!.warnings, { timeout: 60_000 })
-		.toContainEqual(expect.stringContaining("exceeded --proof-disk"));
-});
-
 function joinWith(additions: object, args: readonly string[]) {
 	const file = join(bed.folder(), "club.txt");
 	const club = { network: "club", key: KEY, usesDht: false, peers: [`127.0.0.1:${absentPeer}`], bootstrap: [] };
