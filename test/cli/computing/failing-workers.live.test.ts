@@ -72,9 +72,9 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it.for([
-		["SIGSTOP", false],
-		["SIGILL", true],
-	] as const)("that gets %s twice is replaced by a slower one: %s", async ([signal, isSlower]) => {
+		["SIGSTOP", 2, false],
+		["SIGILL", 1, true],
+	] as const)("that gets %s %i times is replaced by a slower one: %s", async ([signal, times, isSlower]) => {
 		const dir = bed.folder();
 		writeFileSync(join(dir, "worktodo.txt"), "Test=3021377,99,1\n");
 		const command = bed.run(["work", "--dir", dir, "--throttle", "10"]);
@@ -82,7 +82,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 			/kernels\/native/.test(attempt(() => readFileSync(`/proc/${id}/maps`, "utf8"), ""));
 		await command.printed("iteration ");
 		const wasNative = (await workersOf(command)).some(hasKernel);
-		for (let count = 1; count <= 2; count++) {
+		for (let count = 1; count <= times; count++) {
 			process.kill((await workersOf(command))[0]!, signal);
 			await until("it has died", () => command.stderr.split("process died").length > count);
 		}

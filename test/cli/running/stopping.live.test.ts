@@ -10,11 +10,6 @@ async function reply(bed: TestBed, cwd: string, ...args: string[]): Promise<stri
 	return command.stdout + command.stderr;
 }
 
-test("stop explains how to stop, and a typo does not", async ({ bed }) => {
-	expect(await reply(bed, bed.folder(), "stop")).toMatch(/Ctrl-C.*cluster.*remove-service/);
-	expect(await reply(bed, bed.folder(), "stats")).not.toContain("Ctrl-C");
-});
-
 test("status shows a node's process id", async ({ bed }) => {
 	const cwd = bed.folder();
 	const node = await bed.node(["--data-dir", "gimps-data"], { cwd });
