@@ -77,7 +77,7 @@ describe("a needed proof", () => {
 
 	it("starts on as many workers as the disk has room for", async () => {
 		const plans = await Promise.all(EXPONENTS.map((exponent) => plan(exponent, 4, 2.5 * GB)));
-		expect(plans.toSorted()).toEqual([5, 5, "waits", "waits"]);
+		expect(plans.map(String).toSorted()).toEqual(["5", "5", "waits", "waits"]);
 	});
 
 	it("keeps the power of its stored residues after a restart on a full disk", async () => {

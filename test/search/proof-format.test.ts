@@ -15,12 +15,12 @@ function batch(...records: JournalRecord[]): Batch {
 
 describe("a proof in a batch", () => {
 	it("is read back unchanged, and does not count as a result", () => {
-		const [read] = read(
+		const [parsed] = read(
 			BATCHES,
 			JSON.parse(JSON.stringify([batch([10_007, "R", "0123456789ABCDEF", 5], proofToWire(PROOF))])),
 		)!;
-		expect(proofsOf(read!)).toEqual([PROOF]);
-		expect(recordsOf(read!)).toEqual([{ kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 5 }]);
+		expect(proofsOf(parsed!)).toEqual([PROOF]);
+		expect(recordsOf(parsed!)).toEqual([{ kind: "PRP", exponent: 10_007, res64: "0123456789ABCDEF", shift: 5 }]);
 	});
 
 	it.each<[string, unknown[]]>([

@@ -124,8 +124,9 @@ function allowedCores(): number[] {
 function startNeighbours(): void {
 	for (const core of allowedCores().slice(0, -1)) {
 		const command = ["-c", String(core), process.execPath, join(import.meta.dirname, "neighbour.ts")];
-		neighbours.push(spawn("taskset", command, { stdio: "inherit" }));
-		neighbours.at(-1)!.unref();
+		const neighbour = spawn("taskset", command, { stdio: "inherit" });
+		neighbour.unref();
+		neighbours.push(neighbour);
 	}
 	console.log(`Other cores that stream through memory: ${neighbours.length}`);
 }
