@@ -131,7 +131,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		await write(page, solutionOf("js"));
 		const { id } = await until("Ben has joined", () => student("Ben"));
 		const largestOf = async (node: number) => (await getJson<NodeState>(`${node}/state`)).biggest_prime;
-		await until("Ben has found primes", async () => (await largestOf(Number(options[1]))) >= 5);
+		await until("Ben has found primes", async () => (await largestOf(Number(options[1]))) >= 13);
 
 		const second = await page.context().newPage();
 		await second.goto(url);
@@ -140,11 +140,11 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 
 		// The new tab's node takes up where the old one left off, although it is the finder of that prime.
 		const record = await largestOf(Number(options[1]));
-		const firstLarge = await until("the node has a prime again", async () => {
+		const primes = await until("the node has a prime again", async () => {
 			const { discoveries } = await getJson<NodeState>(`${id}/state`);
 			return discoveries.some(({ exponent }) => exponent >= record) && discoveries;
 		});
-		expect(firstLarge.length).toBeLessThanOrEqual(2);
+		expect(primes.map(({ exponent }) => exponent)).not.toContain(7);
 		expect((await getJson<ClusterState>("cluster")).lesson!.students).toHaveLength(1);
 
 		const namesake = await openPage(browser, url);

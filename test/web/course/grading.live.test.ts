@@ -119,7 +119,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		await page.getByRole("textbox", { name: "respond" }).waitFor();
 		await page.goBack();
 		await page.getByText("as CSV").waitFor();
-		expect(await page.getByText("8 of 8").count()).toBe(2);
+		expect(await page.locator("td.finished").count()).toBe(2);
 	});
 
 	test("grades again when a template is added or removed", async () => {
