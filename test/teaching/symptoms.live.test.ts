@@ -61,6 +61,12 @@ test("each symptom gets its headline, which a correct solution withdraws", { tim
 	save(change(SOLUTION, ["message.ttl > 0", "false"], [learning, ""]));
 	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringContaining("not get to") });
 
+	save(SOLUTION);
+	await expect.poll(headline).toMatchObject({ symptom: null });
+	// The receivers reject each copy that names another forwarder.
+	save(change(SOLUTION, ["...message, msg_forwarder: state.id, ttl", "...message, ttl"], [learning, ""]));
+	await expect.poll(headline).toMatchObject({ symptom: "no-spread", caption: expect.stringContaining("not get to") });
+
 	save(change(SOLUTION, ["sender: message.msg_originator", "sender: message.msg_forwarder"], [learning, ""]));
 	await expect.poll(headline).toMatchObject({ symptom: "finders" });
 
@@ -83,6 +89,16 @@ test("a correct function that is too slow for a large prime is not blamed", asyn
 	await expect.poll(headline).toMatchObject({ symptom: null, title: expect.stringContaining("too large") });
 	expect(cluster.stderr).not.toMatch(SYMPTOMS);
 	expect(cluster.stderr).not.toContain("timed out");
+});
+
+test("code that passes every rule, but fails in the nodes, is not ready to hand in", async () => {
+	const { get } = await startCluster(
+		change(SOLUTION, ["const find =", "if (state.id > 6_000) oops();\nconst find ="]),
+		2,
+	);
+	await expect
+		.poll(async () => (await get<ClusterState>("/cluster")).assignment!.report)
+		.toMatchObject({ finished: true, is_error: true, heading: expect.stringContaining("fails in the nodes") });
 });
 
 test("correct code gets no symptom, even if links are cut and nodes die", { timeout: 400_000 }, async () => {
