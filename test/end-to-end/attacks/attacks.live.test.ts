@@ -188,8 +188,9 @@ describe("an attack", skipFor(skipReason), () => {
 
 		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
 		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
-		for (const node of nodes)
+		for (const node of nodes) {
 			expect(node.log.filter(({ msg }) => msg === "banned" || msg === "protocol violation")).toEqual([]);
+		}
 		expect([...attackers, found].flatMap(({ reports }) => reports.filter(({ closed }) => closed === true))).toEqual([]);
 	});
 
