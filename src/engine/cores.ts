@@ -45,7 +45,7 @@ const SHARE_OF_MEMORY = 0.5;
 
 /** An entry of cores.json: the split into workers and threads that a benchmark chose. */
 interface Measured extends Division {
-	/** The most workers that were tried. */
+	/** The most workers that were tried. An entry without it has tried one on each core. */
 	readonly maxWorkers: number;
 }
 
@@ -106,7 +106,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 	const key = `${cpus()[0]?.model.trim() ?? process.arch}, ${cores} cores, exponents near 2^${Math.round(Math.log2(exponent))}`;
 	const text = (await readIfPresent(path))?.toString() ?? "";
 	const stored: Record<string, Partial<Measured> | null> = { ...attempt(() => JSON.parse(text), {}) };
-	const { workers, threads, maxWorkers = 0 } = stored[key] ?? {};
+	const { workers, threads, maxWorkers = cores } = stored[key] ?? {};
 	const before = divisions.find((division) => division.workers === workers && division.threads === threads);
 	if (before !== undefined && mostTests.workers <= maxWorkers) {
 		return { ...before, reason: `as chosen before; delete ${path} to measure again` };
