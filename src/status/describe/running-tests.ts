@@ -53,13 +53,6 @@ export function describeStage({ stage, step, stage_done, program = "" }: ShownTe
 	return `${step ?? stage} ${formatShare(stage_done)}${program === "" ? "" : ` on ${program}`}`;
 }
 
-/** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
-export function stageVerb({ stage, purpose }: ShownTest): string {
-	if (stage === "TF" || stage === "P-1" || stage === "P-1 stage 2") return "searches for a factor of";
-	if (stage === "confirmation") return "confirms";
-	return purpose === "search" ? "tests" : "checks";
-}
-
 /** Whether the test's remaining time is reliable enough to show. */
 export function hasEstimate(test: Pick<ShownTest, "to_go" | "step" | "is_estimate_early">): boolean {
 	return test.to_go > 0 && test.step !== "tuning" && test.is_estimate_early !== true;

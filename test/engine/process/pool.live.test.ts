@@ -391,7 +391,9 @@ describe("the pool", () => {
 
 			const pool = await startEngine({ workers: 1, kernel: "native", onReady });
 			expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
-			expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
+			expect(log).toEqual([
+				"a compute process died (SIGSEGV) while testing M1001467: using slower but safer code until the next start",
+			]);
 			expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
 			expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
 		},
