@@ -1,12 +1,14 @@
 // The random HTTP password of a node or a cluster that has a network key, and was given no password. Its file exists
 // only while that password is in use, so that the owner's commands can rely on it.
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { Password } from "../common/password.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 import { rmSync } from "../platform/retrying-files.ts";
+import { StorageError } from "./types.ts";
 
 const PASSWORD_BYTES = 18;
 
@@ -39,6 +41,10 @@ export function openStoredPassword(folder: string, access: Access): StoredPasswo
 		return undefined;
 	}
 	if (stored !== undefined) return stored;
+	// A new password would lock out every program that has the old one.
+	if (existsSync(file)) {
+		throw new StorageError("unusable", `${file} is empty or unreadable: repair it, or delete it to get a new password`);
+	}
 
 	const password = new Password(randomBytes(PASSWORD_BYTES).toString("base64url"));
 	writeAtomicallySync(file, `${password.text}\n`, { mode: 0o600, isDurable: true });

@@ -1,8 +1,9 @@
 // What a private network stores stays private by default: from other networks, over HTTP, and from other users.
-import { chmodSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
+import { backUp, restoreBackup } from "../../helpers/backup-guide.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -53,6 +54,23 @@ test("a node that has had a network key may change it, but not drop it", async (
 
 	expect(await run(node)).toMatchObject({ code: 1, stderr: expect.stringContaining("private network") });
 	await startAndStop(start(`${node} --network-key b.key`));
+});
+
+test("a restored node keeps its password and stays private, and a damaged password is not replaced", async () => {
+	const { cwd, port, start, run, node } = await openClub();
+	const [folder, home] = [join(cwd, "gimps-data", `node-${port}`), bed.folder()];
+	const file = join(folder, "http-password.txt");
+	await startAndStop(start(`${node} --network-key a.key`));
+	const password = readFileSync(file, "utf8");
+
+	backUp(folder, home);
+	restoreBackup(folder, home);
+	expect(await run(node)).toMatchObject({ code: 1, stderr: expect.stringContaining("private network") });
+	await startAndStop(start(`${node} --network-key a.key`));
+	expect(readFileSync(file, "utf8")).toBe(password);
+
+	writeFileSync(file, "");
+	expect(await run(`${node} --network-key a.key`)).toMatchObject({ code: 1, stderr: expect.stringContaining(file) });
 });
 
 test("a private node, and a dashboard that shows it, ask for the password that only the owner has", async () => {
