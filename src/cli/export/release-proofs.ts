@@ -5,29 +5,48 @@ import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { removeProof } from "../../daemon/compute/proofs/list-proofs.ts";
 import { readHeader } from "../../daemon/compute/proofs/proof-header.ts";
-import { provedExponents, RESULTS_FILE } from "../../gimps/upload-state.ts";
+import { provedTests, RESULTS_FILE } from "../../gimps/upload-state.ts";
 import { noteUploaded } from "../../gimps/uploaded-list.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
+import { readStoredResults } from "./stored-results.ts";
 
 /** Releases the proofs of an export folder that the user has uploaded without this program. */
 export async function declareUploaded(nodeFolders: readonly string[], folder: string): Promise<void> {
-	let exponents: Set<number>;
+	let tests: ReturnType<typeof provedTests>;
 	try {
-		exponents = provedExponents(folder);
+		tests = provedTests(folder);
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(`--uploaded: ${explainFileError(error)}`);
 	}
 
-	if (exponents.size === 0) {
-		throw new CommandError(`--uploaded: found no test with a proof in ${join(folder, RESULTS_FILE)}`);
-	}
+	const file = join(folder, RESULTS_FILE);
+	if (tests.length === 0) throw new CommandError(`--uploaded: found no test with a proof in ${file}`);
+
+	// A test's random shift tells it from another test of the same exponent, so a wrong folder releases nothing.
+	const stored = await storedTests(nodeFolders);
+	const exponents = new Set(
+		tests.filter(({ exponent, shift }) => stored.has(`${exponent} ${shift}`)).map(({ exponent }) => exponent),
+	);
+	if (exponents.size === 0) throw new CommandError(`--uploaded: no test in ${file} is from your nodes or their club`);
 
 	const isRecorded = await releaseProofs(nodeFolders, exponents);
 	if (isRecorded) process.stderr.write(`recorded the upload of ${plural(exponents.size, "proof")}\n`);
+}
+
+/** The PRP tests in the nodes' databases, as "EXPONENT SHIFT". */
+async function storedTests(nodeFolders: readonly string[]): Promise<Set<string>> {
+	const tests = new Set<string>();
+	for (const folder of nodeFolders) {
+		const { own, others } = await readStoredResults(folder, { from: 0, to: null, all: true });
+		for (const { record } of [...own, ...others]) {
+			if (record.kind === "PRP") tests.add(`${record.exponent} ${record.shift}`);
+		}
+	}
+	return tests;
 }
 
 /** Records the uploads in each node's folder. If one cannot be written, says so, sets the exit code and returns false. */
