@@ -192,9 +192,12 @@ test.for([
 	skip(!HAS_PROC, "there is no /proc");
 	const clone = copyClone();
 	mkdirSync(dirname(join(clone, file)), { recursive: true });
+	cpSync(join(ROOT, "test/run.ts"), join(clone, "test/run.ts"));
 	writeFileSync(join(clone, file), 'console.error("under way"); setTimeout(() => {}, 300_000);');
 
-	const npm = await bed.run(["run", "soak"], { program: ["npm"], cwd: clone, tied: false }).printed("under way");
+	const npm = await bed
+		.run(["run", "verify", "--", "soak"], { program: ["npm"], cwd: clone, tied: false })
+		.printed("under way");
 	const pids = descendants(npm.pid);
 	npm.child.kill("SIGTERM");
 	await until("no process is left", () => !pids.some(isAlive));
