@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { rmSync } from "../platform/retrying-files.ts";
 import { parseLine, Refusal } from "./assignment.ts";
+import type { ByteString } from "./byte-string.ts";
 import { checksumOfRecording, type Recording } from "./recording.ts";
 import { readJson } from "./text-file.ts";
 import type { openWorktodoFile } from "./worktodo-file.ts";
@@ -43,9 +44,14 @@ export function removeOldLog(dataDir: string): void {
 	rmSync(join(dataDir, OLD_LOG), { force: true });
 }
 
+/** Returns the text of worktodo.txt in the current format. Commands that may not write the file need this too. */
+export function withHiddenLines(text: ByteString): ByteString {
+	return text.replaceAll(HIDING_PREFIX, "");
+}
+
 /** The caller must hold the file's lock. */
 export function restoreHiddenLines(file: ReturnType<typeof openWorktodoFile>): void {
 	const list = file.load();
-	const text = list.text.replaceAll(HIDING_PREFIX, "");
+	const text = withHiddenLines(list.text);
 	if (text.length < list.bytes) file.save(new Worktodo(text, list));
 }

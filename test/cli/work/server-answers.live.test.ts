@@ -300,6 +300,8 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			"worktodo.txt",
 			"; set aside by gimps-node: ECM2=1,2,1277,-1,50000,0,3\r\n; set aside by gimps-node: Test=61\r\n",
 		);
+		expect((await runGimpsNode(["status", "--dir", folder, "--json"], { dataDir: folder })).out).toContain('"lines":1');
+
 		await runGimpsNode(["work", "--dir", folder, "--exit-when-done"], { dataDir: folder });
 		expect(read("worktodo.txt")).toBe("ECM2=1,2,1277,-1,50000,0,3\r\n");
 		expect(read("results.json.txt")).toContain('"exponent":61');
