@@ -34,9 +34,9 @@ const oneLine = (pattern: string) =>
 
 describe("on the command line", () => {
 	test.each([
-		["\u2014port 5001", "type --port with"],
-		["work \u2013user me", "type --user with"],
-		["work --dir . \u2014exit\u2011when\u2011done", "type --exit-when-done with"],
+		["\u2014port 5001", "unknown command \u2014port"],
+		["work \u2013user me", "\u2013user"],
+		["work --dir . \u2014exit\u2011when\u2011done", "\u2014exit"],
 		["--network-key /dev/zero", "larger than the limit of 1 MiB"],
 		["--config /dev/urandom", "larger than the limit of 1 MiB"],
 	])("%s is refused", async (line, pattern) => {

@@ -53,7 +53,7 @@ test.for([
 ] as const)("%s is reported before the node starts", async ([, text, message]) => {
 	const command = bed.run(["--respond", write(text), "--data-dir", bed.folder()]);
 	expect(await command.ended).toEqual({ code: 1, signal: null });
-	expect(command.stdout).toBe("");
+	expect(command.log).toMatchObject([{ level: "fatal", reason: expect.stringMatching(message) }]);
 	expect(command.stderr).toMatch(/^gimps-node: --respond: [^\n]+\n$/);
 	expect(command.stderr).toMatch(message);
 });
