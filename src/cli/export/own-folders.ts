@@ -60,9 +60,10 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 	};
 }
 
-/** Slurm jobs are exempt, because they name themselves. Outside a club, so is a node without a name. */
+/** Jobs are exempt, because they name themselves. Outside a club, so is a node without a name. */
 function conflictAmong(nodes: readonly Occupant[]): string | undefined {
-	const compared = nodes.filter((node) => node.job === undefined && (memberIn(node).isNamed || isInClub(node)));
+	const isJob = (node: Occupant): boolean => node.job !== undefined || memberIn(node).label === `job-${node.number}`;
+	const compared = nodes.filter((node) => !isJob(node) && (memberIn(node).isNamed || isInClub(node)));
 	if (new Set(compared.map((node) => memberIn(node).label)).size <= 1) return undefined;
 
 	const remedy = compared.some(({ number }) => number !== null)
