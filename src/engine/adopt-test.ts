@@ -14,7 +14,7 @@ import { isZero } from "./integers/residue-bytes.ts";
 import { defaultPower, powerWithin, residueFolder } from "./proof-power.ts";
 import { programFolder } from "./proof-space.ts";
 import { saveBeforeAudit } from "./proof/residue-audit.ts";
-import { lastStoredIteration, proofPoints } from "./proof/residue-store.ts";
+import { lastStoredIteration, proofPoints } from "./proof-points.ts";
 import { savedShares } from "./saved-work.ts";
 import { adoptedMark } from "./saves/adopted-mark.ts";
 import { decodeSave } from "./saves/save-file.ts";

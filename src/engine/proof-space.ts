@@ -21,7 +21,7 @@ import {
 	residueDiskBytes,
 	residueFolder,
 } from "./proof-power.ts";
-import { allowedPower, lastStoredIteration } from "./proof/residue-store.ts";
+import { allowedPower, lastStoredIteration } from "./proof-points.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { proofPoints } from "../../src/engine/proof/residue-store.ts";
+import { proofPoints } from "../../src/engine/proof-points.ts";
 import { SaveStore } from "../../src/engine/saves/saves.ts";
 import { logUnsupportedWork, importUnfinishedTest } from "../../src/engine/prime95-import.ts";
 import { END, prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { powerWithin, residueDiskBytes, residueFolder } from "../../src/engine/proof-power.ts";
 import { planProof, programFolder, proofSpace } from "../../src/engine/proof-space.ts";
-import { proofPoints } from "../../src/engine/proof/residue-store.ts";
+import { proofPoints } from "../../src/engine/proof-points.ts";
 
 const GB = 1e9;
 const EXPONENTS = [160_000_103, 160_000_217, 160_000_391, 160_000_423] as const;

@@ -34,7 +34,8 @@ import type { Unshifted } from "../sequence/shifts.ts";
 import { buildProof, removeBegunProof } from "./build-proof.ts";
 import { POWER_SLOTS } from "./powers.ts";
 import { ResidueAudit, saveBeforeAudit } from "./residue-audit.ts";
-import { lastStoredIteration, proofPoints, ResidueStore } from "./residue-store.ts";
+import { lastStoredIteration, proofPoints } from "../proof-points.ts";
+import { ResidueStore } from "./residue-store.ts";
 import { verifyProof } from "./verify-proof.ts";
 
 const DISK_POLL_INTERVAL_MS = 1_000;

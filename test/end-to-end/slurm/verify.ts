@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
-import { lastStoredIteration } from "../../../src/engine/proof/residue-store.ts";
+import { lastStoredIteration } from "../../../src/engine/proof-points.ts";
 import { savedShares } from "../../../src/engine/saved-work.ts";
 import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { openFrom } from "../../search/core/scripted-peers.ts";

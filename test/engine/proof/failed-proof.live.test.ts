@@ -12,7 +12,7 @@ import { EngineError, type OnWarning, type ResidueResult } from "../../../src/en
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
-import { proofPoints } from "../../../src/engine/proof/residue-store.ts";
+import { proofPoints } from "../../../src/engine/proof-points.ts";
 import { encodeSave } from "../../../src/engine/saves/save-file.ts";
 import { SaveStore } from "../../../src/engine/saves/saves.ts";
 import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";

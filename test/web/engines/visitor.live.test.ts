@@ -113,7 +113,8 @@ for (const engine of enginesOf("chromium")) {
 			await until("its result has arrived", async () => ((await state()).search?.records ?? 0) >= 134, 200_000);
 			const results = room.run(["results", "--all", "--data-dir", folder]);
 			await results.ended;
-			expect(results.log.find(({ exponent }) => exponent === 216_103)).toMatchObject({
+			const lines = results.stdout.trim().split("\n");
+			expect(lines.map((line) => JSON.parse(line)).find(({ exponent }) => exponent === 216_103)).toMatchObject({
 				res64: "D27223D7DBF3FEBF",
 				"shift-count": 158_490,
 			});
