@@ -52,7 +52,14 @@ export class Room {
 
 	static async open(): Promise<Room> {
 		const bed = new TestBed();
-		return new Room(bed, await NetworkLab.open(HOSTS, join(bed.folder(), "hosts")));
+		const lab = await NetworkLab.open(HOSTS, join(bed.folder(), "hosts"));
+
+		// A link-local IPv6 address would become valid a second later, and Chromium aborts its requests at such a change.
+		for (const host of HOSTS) {
+			lab.run(`ip -n ${host} link set eth0 addrgenmode none && ip -n ${host} -6 address flush dev eth0`);
+		}
+
+		return new Room(bed, lab);
 	}
 
 	private constructor(bed: TestBed, lab: NetworkLab) {
