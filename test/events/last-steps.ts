@@ -97,7 +97,7 @@ async function runWithFault(
 	if (!existsSync(disk)) await sleep(OUTAGE_MS).then(() => attempt(() => symlinkSync("disk-itself", disk), undefined));
 	const code = await exitCodeOf(first.child.signalCode === "SIGKILL" ? start(line) : first);
 	const folder = command === "work" ? disk : join(home, "export");
-	if (command === "run") await exitCodeOf(start(`results ${node} --export ${folder}`));
+	if (command === "run") await exitCodeOf(start(`results --data-dir ${disk} --export ${folder}`));
 
 	const read = (path: string): string => attempt(() => readFileSync(path, "utf8"), "");
 	const results = jsonLines<ResultLine>(read(join(folder, "results.json.txt"))).map(async (result) => {

@@ -6,6 +6,7 @@ import type { TestProgress } from "../../../src/engine/engine.ts";
 import { bytesToBigInt, divideByNine } from "../../../src/engine/integers/residue-bytes.ts";
 import { isNative } from "../../../src/engine/kernel/variants.ts";
 import type { SequenceState } from "../../../src/engine/saves/save.ts";
+import { decodeSave, encodeSave } from "../../../src/engine/saves/save-file.ts";
 import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
@@ -242,7 +243,9 @@ describe("a PRP save of version 0.1.0", () => {
 		for (let done = 0; done <= block ** 2; done += block) {
 			if (done < block ** 2) product = (product * powerResidue(exponent, done)) % ((1n << BigInt(exponent)) - 1n);
 			const gerbicz = { block, product: residueBytes(product, exponent) };
-			const resume = { kind: "PRP", exponent, current: point(done), verified: point(0), gerbicz } as const;
+			const state = { kind: "PRP", exponent, current: point(done), verified: point(0), gerbicz } as const;
+			const saved = { iterations: exponent, state, history: { seconds: 0, errors: 0, roundOff: 0 } };
+			const resume = decodeSave(Buffer.concat([...encodeSave(saved)])).state;
 			const squarer = new BigIntSquarer(exponent);
 			const { residue, history } = await run({
 				kind: "PRP",
