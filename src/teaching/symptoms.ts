@@ -30,9 +30,9 @@ export const WAITING: Headline = ["The nodes run your function.", "They keep onl
 
 type Intervals = Pick<ClusterConfig, "ping-every" | "generate-every">;
 
-/** A call that has not accepted a larger prime, or has named the wrong finder in the node's state or in a copy. */
+/** A call that refused a larger prime or failed on it, or named the wrong finder in the node's state or in a copy. */
 interface Mistake {
-	readonly kind: "refused" | "miscredited";
+	readonly kind: "refused" | "failed" | "miscredited";
 	readonly node: number;
 	readonly exponent: number;
 	readonly at: number;
@@ -152,8 +152,12 @@ function findNoSpread({ since, now, nodes, finds, mistakes, breaks }: Observatio
 			return [NO_SPREAD, `${describeFind(find, nodes)} did not get to ${namesOf(missed, nodes)}.`];
 		}
 
-		const refusals = mistakes.filter(({ kind, exponent }) => kind === "refused" && exponent === find.exponent);
-		const refusing = lacking.filter((id) => id !== find.finder && refusals.some(({ node }) => node === id));
+		// A refusal shows even if the node has since found the prime itself. A failed call may only have been too slow.
+		const refusals = mistakes.filter(
+			({ kind, node, exponent }) =>
+				exponent === find.exponent && (kind === "refused" || (kind === "failed" && lacking.includes(node))),
+		);
+		const refusing = [...new Set(refusals.map(({ node }) => node))].filter((id) => id !== find.finder);
 		if (refusing.length > 0 && breaks("accept", "duplicate")) {
 			return [NO_SPREAD, `${namesOf(refusing, nodes)} received 2^${find.exponent} - 1, but did not accept it.`];
 		}
@@ -196,10 +200,10 @@ function mistakeIn(entry: MessageEntry, node: number): Mistake | null {
 	const { msg_originator: finder, data: exponent, timestamp: at, duplicate, call } = entry;
 	if (call === undefined || exponent === null || duplicate === true) return null;
 
-	const { actions, biggest_prime } = call as RespondCall;
+	const { actions, biggest_prime, failed } = call as RespondCall;
 	const { accepted, sent } = effectsOf(actions);
 	const isLarger = exponent > biggest_prime;
-	if (isLarger && accepted?.exponent !== exponent) return { kind: "refused", node, exponent, at };
+	if (isLarger && accepted?.exponent !== exponent) return { kind: failed ? "failed" : "refused", node, exponent, at };
 
 	const namesOther = sent.some((copy) => copy.msg_type === "PRIME" && copy.msg_originator !== finder);
 	return namesOther || (isLarger && accepted?.sender !== finder) ? { kind: "miscredited", node, exponent, at } : null;
