@@ -127,7 +127,7 @@ await() {
 check_log() {
 	docker compose logs --no-log-prefix >"$work/compose.log"
 	jq -se 'all((.level | type) == "number" and (.time | type) == "number")' "$work/compose.log" >/dev/null
-	node node_modules/pino-pretty/bin.js -L warn <"$work/compose.log" >"$work/warnings"
+	node "$work/project/node_modules/pino-pretty/bin.js" -L warn <"$work/compose.log" >"$work/warnings"
 	if grep INFO "$work/warnings"; then exit 1; fi
 }
 
