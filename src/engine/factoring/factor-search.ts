@@ -6,7 +6,8 @@ import { EngineError, type FactorProgress, type FactorResult, type FactorSearch,
 import { now } from "../host/machine.ts";
 import { MAX_K_BITS, MAX_SUGGESTED_B2, MIN_B1_WITH_B2 } from "../limits.ts";
 import { savedBounds } from "../saves/saves.ts";
-import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
+import type { WorkContext } from "../sequence/sequence-run.ts";
+import { measuredProgress } from "../task/step-progress.ts";
 import type { Factoring } from "./factoring.ts";
 import { bestBounds, type Bounds, costInSquarings } from "./p-minus-1-bound.ts";
 import { searchPMinusOne } from "./p-minus-1.ts";
@@ -70,23 +71,8 @@ async function runTrialFactoring(
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
-	let lastReportAt = now();
-
-	/** The first progress report. The speed is measured from there, because a resumed search does not begin at fromK. */
-	let first: { readonly k: number; readonly at: number } | undefined;
-	const onTried = (k: number): void => {
-		first ??= { k, at: now() };
-		if (k === first.k || now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
-		lastReportAt = now();
-		const secondsPerK = (lastReportAt - first.at) / 1_000 / (k - first.k);
-		onProgress({
-			exponent,
-			kind: "TF",
-			bits,
-			done: Math.min(1, (k - fromK) / (toK - fromK)),
-			secondsToGo: Math.max(0, toK - k) * secondsPerK,
-		});
-	};
+	const report = measuredProgress((done, secondsToGo) => onProgress({ exponent, kind: "TF", bits, done, secondsToGo }));
+	const onTried = (k: number): void => report(Math.min(1, (k - fromK) / (toK - fromK)));
 
 	const range = { exponent, fromK: Math.max(1, Math.floor(fromK)), toK: Math.ceil(toK) };
 	return { method: "TF", from, bits, factor: await factoring.trialFactor(range, signal, onTried) } as const;

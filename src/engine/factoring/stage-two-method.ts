@@ -8,15 +8,25 @@
 // "slots", which are numbered like the registers of a calculator.
 import type { CheckedRecord } from "../checksums.ts";
 import type { Sweep } from "../saves/save.ts";
-import type { Slot } from "../squaring/squarer.ts";
-import type { Work } from "./slot-arithmetic.ts";
+import type { Slot, Squarer } from "../squaring/squarer.ts";
+import { SlotArithmetic, type Work } from "./slot-arithmetic.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 
-export interface StageTwoMethod {
+export abstract class StageTwoMethod {
+	protected readonly squarer: Squarer;
+	protected readonly arithmetic: SlotArithmetic;
+	protected readonly state: StageTwoState;
+
+	constructor(squarer: Squarer, state: StageTwoState) {
+		this.squarer = squarer;
+		this.arithmetic = new SlotArithmetic(squarer);
+		this.state = state;
+	}
+
 	/** Computes the method's tables from the INPUT_SLOTS. It may overwrite the current value. */
-	prepare(): Work;
+	abstract prepare(): Work;
 	/** Multiplies terms into the running product until it covers all primes up to B2, updating the state's `position`. */
-	multiplyAll(): Work;
+	abstract multiplyAll(): Work;
 }
 
 /** The slots that the stage fills before it calls prepare(). All others belong to the method. */

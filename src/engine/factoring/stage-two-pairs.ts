@@ -6,12 +6,12 @@
 // is a multiple of h^113 - 1 and of h^127 - 1. So this method stores h^(d^2) for many baby steps, and needs one
 // multiplication for each pair that prime-pairs.ts chooses.
 import { isPrime } from "../integers/primes.ts";
-import type { Slot, Squarer } from "../squaring/squarer.ts";
+import type { Slot } from "../squaring/squarer.ts";
 import { babyStepsOf, nearestGiantIndex, RELOCATION_FACTOR } from "./baby-steps.ts";
 import { pairUp } from "./prime-pairs.ts";
-import { SlotArithmetic, type Work } from "./slot-arithmetic.ts";
+import type { Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
+import { INPUT_SLOTS, StageTwoMethod } from "./stage-two-method.ts";
 import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slots with which h^(m^2) is updated from one giant step m to the next, using two multiplications. */
@@ -33,21 +33,11 @@ function storedBabySteps({ step, slots }: StageTwoPlan): readonly number[] {
 	return babyStepsOf(step, slots - FIXED_SLOTS.pairs);
 }
 
-export class PairMethod implements StageTwoMethod {
-	readonly #squarer: Squarer;
-	readonly #arithmetic: SlotArithmetic;
-	readonly #state: StageTwoState;
-
-	constructor(squarer: Squarer, state: StageTwoState) {
-		this.#squarer = squarer;
-		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#state = state;
-	}
-
+export class PairMethod extends StageTwoMethod {
 	*prepare(): Work {
-		const plan = this.#state.get("plan");
+		const plan = this.state.get("plan");
 		const step = BigInt(plan.step);
-		const m = step * BigInt(nearestGiantIndex(this.#state.get("position").coveredUpTo, plan.step));
+		const m = step * BigInt(nearestGiantIndex(this.state.get("position").coveredUpTo, plan.step));
 		yield* this.#storePowerOfH(SLOT.giant, m ** 2n);
 		yield* this.#storePowerOfH(SLOT.ratio, (m + step) ** 2n - m ** 2n);
 		yield* this.#storePowerOfH(SLOT.growth, 2n * step ** 2n);
@@ -58,7 +48,7 @@ export class PairMethod implements StageTwoMethod {
 	}
 
 	*multiplyAll(): Work {
-		const state = this.#state;
+		const state = this.state;
 		const plan = state.get("plan");
 
 		const b1 = state.get("b1");
@@ -68,17 +58,17 @@ export class PairMethod implements StageTwoMethod {
 		for (const giantStep of pairUp({ ...range, isWanted })) {
 			for (const index of giantStep.terms) {
 				// Multiply the running product by h^(m^2) - h^(d^2), which covers both m - d and m + d.
-				this.#squarer.multiplyByKept(SLOT.giant, babySlot(index));
+				this.squarer.multiplyByKept(SLOT.giant, babySlot(index));
 				yield COST.pair;
 			}
 			state.set("position", { coveredUpTo: Math.max(from, giantStep.coveredUpTo) });
-			yield* this.#arithmetic.multiply(SLOT.giant, SLOT.giant, SLOT.ratio);
-			yield* this.#arithmetic.multiply(SLOT.ratio, SLOT.ratio, SLOT.growth);
+			yield* this.arithmetic.multiply(SLOT.giant, SLOT.giant, SLOT.ratio);
+			yield* this.arithmetic.multiply(SLOT.ratio, SLOT.ratio, SLOT.growth);
 		}
 	}
 
 	*#storePowerOfH(to: Slot, power: bigint): Work {
-		this.#arithmetic.raise(to, INPUT_SLOTS.base, power);
+		this.arithmetic.raise(to, INPUT_SLOTS.base, power);
 		yield COST.power;
 	}
 }

@@ -29,18 +29,15 @@ import type { Product, Slot, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { Chirp } from "./chirp.ts";
 import { buildPolynomial, resultFrom } from "./product-tree.ts";
-import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
+import { slotRange, type Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
+import { INPUT_SLOTS, StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { FIXED_SLOTS, polynomialSlots } from "./stage-two-plan.ts";
 
 /** A scratch slot. It holds a constant factor, first for #scaleCoefficients() and later for the Chirp. */
 const SPARE_SLOT = 2;
 
-export class PolynomialMethod implements StageTwoMethod {
-	readonly #squarer: Squarer;
-	readonly #arithmetic: SlotArithmetic;
-	readonly #state: StageTwoState;
+export class PolynomialMethod extends StageTwoMethod {
 	readonly #chirp: Chirp;
 	/** The slots of the polynomial's coefficients: F[0] to F[n] at first, and A[0] to A[n] after scaling. */
 	readonly #coefficients: readonly Slot[];
@@ -51,14 +48,12 @@ export class PolynomialMethod implements StageTwoMethod {
 	#window: readonly Slot[];
 
 	constructor(squarer: Squarer, state: StageTwoState) {
+		super(squarer, state);
 		const plan = state.get("plan");
-		this.#squarer = squarer;
-		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#state = state;
 
 		const counts = polynomialSlots(babyStepsOf(plan.step).length, plan.slots);
 		const free = slotRange(FIXED_SLOTS.polynomials, plan.slots - FIXED_SLOTS.polynomials);
-		this.#chirp = new Chirp(this.#arithmetic, {
+		this.#chirp = new Chirp(this.arithmetic, {
 			base: INPUT_SLOTS.base,
 			power: plan.step / 2,
 			growth: SPARE_SLOT,
@@ -69,27 +64,27 @@ export class PolynomialMethod implements StageTwoMethod {
 	}
 
 	*prepare(): Work {
-		const { step } = this.#state.get("plan");
+		const { step } = this.state.get("plan");
 		const babySteps = babyStepsOf(step);
 		const n = babySteps.length;
 		const scratch = this.#window.slice(0, n);
-		yield* buildPolynomial(this.#arithmetic, babySteps, this.#coefficients, scratch);
+		yield* buildPolynomial(this.arithmetic, babySteps, this.#coefficients, scratch);
 		yield* this.#scaleCoefficients(scratch);
 
-		const firstGiant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
+		const firstGiant = nearestGiantIndex(this.state.get("position").coveredUpTo, step);
 		yield* this.#chirp.start(this.#window.slice(0, 2 * n), firstGiant - n);
 	}
 
 	*multiplyAll(): Work {
-		const { step } = this.#state.get("plan");
-		const lastGiant = nearestGiantIndex(this.#state.get("b2"), step);
+		const { step } = this.state.get("plan");
+		const lastGiant = nearestGiantIndex(this.state.get("b2"), step);
 
-		let giant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
+		let giant = nearestGiantIndex(this.state.get("position").coveredUpTo, step);
 		while (giant <= lastGiant) {
 			const values = yield* this.#evaluateNext(lastGiant + 1 - giant);
 			for (const value of values) {
-				this.#squarer.multiplyByKept(value);
-				this.#state.set("position", { coveredUpTo: endOfGiantStep(giant, step) });
+				this.squarer.multiplyByKept(value);
+				this.state.set("position", { coveredUpTo: endOfGiantStep(giant, step) });
 				giant++;
 				yield COST.term;
 			}
@@ -110,15 +105,15 @@ export class PolynomialMethod implements StageTwoMethod {
 		// The end of this window is kept as the start of the next. The results overwrite the window's other slots.
 		const overlap = window.slice(-degree);
 		const values = window.slice(0, -degree);
-		yield* this.#arithmetic.multiplyPolynomials(polynomial, window, resultFrom(degree, values));
+		yield* this.arithmetic.multiplyPolynomials(polynomial, window, resultFrom(degree, values));
 		this.#window = [...overlap, ...values];
 		return values;
 	}
 
 	/** Scales each coefficient F[t] in place to A[t] = F[t] (-c)^(n^2 - t^2). `scales` are n scratch slots. */
 	*#scaleCoefficients(scales: readonly Slot[]): Work {
-		const arithmetic = this.#arithmetic;
-		const { step } = this.#state.get("plan");
+		const arithmetic = this.arithmetic;
+		const { step } = this.state.get("plan");
 		const cSquared = SPARE_SLOT;
 		arithmetic.raise(cSquared, INPUT_SLOTS.base, BigInt(step));
 

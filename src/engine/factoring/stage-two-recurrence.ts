@@ -30,12 +30,12 @@
 //     lucasLadder(k, V[u], neighbours)                            neighbours := V[k u], V[(k + 1) u]
 //     lucasNext(V[u], neighbours)                                 returns the neighbours for k + 1
 import type { Sweep } from "../saves/save.ts";
-import { NO_SLOT, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
+import { NO_SLOT, type Slot, type Sum } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { lucasAdd, lucasLadder, lucasNext, type Neighbours } from "./lucas-sequence.ts";
 import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
+import { INPUT_SLOTS, StageTwoMethod } from "./stage-two-method.ts";
 import { blockLength, FIXED_SLOTS } from "./stage-two-plan.ts";
 
 /** The slots that hold the number 1 and the Lucas sequence values V[1] and V[step]. */
@@ -51,26 +51,16 @@ interface Recurrence {
 	readonly values: readonly Slot[];
 }
 
-export class RecurrenceMethod implements StageTwoMethod {
-	readonly #squarer: Squarer;
-	readonly #arithmetic: SlotArithmetic;
-	readonly #state: StageTwoState;
-
-	constructor(squarer: Squarer, state: StageTwoState) {
-		this.#squarer = squarer;
-		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#state = state;
-	}
-
+export class RecurrenceMethod extends StageTwoMethod {
 	prepare(): Work {
-		return lucasLadder(this.#arithmetic, this.#state.get("plan").step, SLOT.v1, [SLOT.vStep, SCRATCH[0]]);
+		return lucasLadder(this.arithmetic, this.state.get("plan").step, SLOT.v1, [SLOT.vStep, SCRATCH[0]]);
 	}
 
 	*multiplyAll(): Work {
-		const { step, length: largestN } = this.#state.get("plan");
+		const { step, length: largestN } = this.state.get("plan");
 		const maxBabiesPerSweep = (largestN - 1) / 2;
 		const babyCount = babyStepsOf(step).length;
-		const { coveredUpTo, sweep: resumed } = this.#state.get("position");
+		const { coveredUpTo, sweep: resumed } = this.state.get("position");
 		let start = 0;
 		if (resumed?.step === step) {
 			// If there is less memory than before, narrow the resumed sweep. The dropped baby steps start over in a later
@@ -92,10 +82,10 @@ export class RecurrenceMethod implements StageTwoMethod {
 	 * baby steps with start <= index < end. Only the last sweep advances `coveredUpTo`.
 	 */
 	*#runSweep(sweep: Sweep, coveredUpTo: number): Work {
-		this.#state.set("position", { coveredUpTo, sweep });
-		const arithmetic = this.#arithmetic;
+		this.state.set("position", { coveredUpTo, sweep });
+		const arithmetic = this.arithmetic;
 		const firstGiant = nearestGiantIndex(sweep.upTo, sweep.step);
-		const lastGiant = nearestGiantIndex(this.#state.get("b2"), sweep.step);
+		const lastGiant = nearestGiantIndex(this.state.get("b2"), sweep.step);
 		const allBabySteps = babyStepsOf(sweep.step);
 		const babySteps = allBabySteps.slice(sweep.start, sweep.end);
 		const isLastSweep = sweep.end === allBabySteps.length;
@@ -112,9 +102,9 @@ export class RecurrenceMethod implements StageTwoMethod {
 
 		for (let i = 0; firstGiant + i <= lastGiant; i++) {
 			if (i >= values.length) yield* arithmetic.sum(...sumsForValue({ coefficients, values }, i));
-			this.#squarer.multiplyByKept(values[i % values.length]!);
+			this.squarer.multiplyByKept(values[i % values.length]!);
 			const upTo = endOfGiantStep(firstGiant + i, sweep.step);
-			this.#state.set("position", { coveredUpTo: isLastSweep ? upTo : coveredUpTo, sweep: { ...sweep, upTo } });
+			this.state.set("position", { coveredUpTo: isLastSweep ? upTo : coveredUpTo, sweep: { ...sweep, upTo } });
 			yield COST.term;
 		}
 	}

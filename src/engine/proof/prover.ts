@@ -18,7 +18,6 @@ import {
 	type ProofVerdict,
 	type ResidueResult,
 } from "../engine.ts";
-import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";
 import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
@@ -29,8 +28,9 @@ import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
 import type { Save } from "../saves/save.ts";
 import type { SaveStore } from "../saves/saves.ts";
-import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
+import type { WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";
+import { measuredProgress } from "../task/step-progress.ts";
 import { buildProof, removeBegunProof } from "./build-proof.ts";
 import { POWER_SLOTS } from "./powers.ts";
 import { ResidueAudit, saveBeforeAudit } from "./residue-audit.ts";
@@ -236,7 +236,7 @@ export class Prover {
 	/** Builds the proof file. On the last attempt, an unreadable residue counts as damaged. */
 	async #build(store: ResidueStore, { last, result }: Claim, isLastTry: boolean): Promise<void> {
 		const exponent = this.#exponent;
-		const { squarers, signal } = this.#context;
+		const { squarers, signal, onStep } = this.#context;
 		const { power } = store;
 		const iterations = proofPoints(exponent, power);
 
@@ -260,7 +260,10 @@ export class Prover {
 			result.errors > 0
 				? squarers.different(exponent, result.transformLength, POWER_SLOTS)
 				: await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
-		const source = { power, knownFactors: result.knownFactors, residue, squarer, onProgress: this.#progressReporter() };
+		const onProgress = measuredProgress((done, secondsToGo) =>
+			onStep?.({ exponent, kind: "proof", done, secondsToGo }),
+		);
+		const source = { power, knownFactors: result.knownFactors, residue, squarer, onProgress };
 		await buildProof(this.#unverifiedPath, source, this.#context).finally(() => squarer.close());
 	}
 
@@ -298,19 +301,6 @@ export class Prover {
 		// saves.
 		await explainIfRefused(store.remove());
 		return { ...verdict.proof, file: target };
-	}
-
-	/** Returns a function to call with the completed share of the proof. */
-	#progressReporter(): (done: number) => void {
-		let first: { readonly done: number; readonly at: number } | undefined;
-		let lastReportAt = now();
-		return (done) => {
-			first ??= { done, at: now() };
-			if (done === first.done || now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
-			lastReportAt = now();
-			const secondsToGo = (((lastReportAt - first.at) / 1_000) * (1 - done)) / (done - first.done);
-			this.#context.onStep?.({ exponent: this.#exponent, kind: "proof", done, secondsToGo });
-		};
 	}
 
 	/** Looks for a proof of this test that an earlier process wrote, perhaps with another power. */

@@ -1,6 +1,6 @@
-// Reports the progress of FFT tuning and of the gcd that ends P-1 factoring. Both run in a worker thread and cannot
-// report progress themselves. So the completed fraction is estimated from the time spent, and approaches 1 if the step
-// takes longer than expected.
+// Reports the progress of the work that is not a sequence of squarings. FFT tuning and the gcd that ends P-1 factoring
+// run in a worker thread and cannot report progress themselves. So their completed fraction is estimated from the time
+// spent, and approaches 1 if the step takes longer than expected.
 import type { StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";
@@ -34,5 +34,20 @@ export function reportingPause(
 			onStep?.({ exponent, kind, done: spent / (spent + secondsToGo), secondsToGo });
 		}
 		return pause();
+	};
+}
+
+/**
+ * Returns the callback for work that knows its completed fraction. It passes that on at intervals, with the time that
+ * the rest takes. The speed is measured from the first call, because resumed work does not begin at 0.
+ */
+export function measuredProgress(report: (done: number, secondsToGo: number) => void): (done: number) => void {
+	let first: { done: number; at: number } | undefined;
+	let lastReportAt = now();
+	return (done) => {
+		first ??= { done, at: now() };
+		if (done === first.done || now() - lastReportAt < PROGRESS_INTERVAL_MS) return;
+		lastReportAt = now();
+		report(done, (((lastReportAt - first.at) / 1_000) * (1 - done)) / (done - first.done));
 	};
 }
