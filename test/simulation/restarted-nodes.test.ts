@@ -21,7 +21,7 @@ it.for(seeds)("a killed node continues, and both nodes exit with the same result
 	const { key } = second;
 	network.start();
 	network.run(network.random.between(10_000, 20_000));
-	expect(second.core.shared!.isFinished).toBe(false);
+	expect(second.core.shared!.parts.termination.isFinished).toBe(false);
 
 	second.down(true);
 	network.run(network.random.between(0, 3_000));

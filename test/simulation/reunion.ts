@@ -88,7 +88,8 @@ class DrawnNetwork {
 		this.history.push(`split for ${Math.round(durationMs / SECOND_MS)} s`);
 
 		this.pass(endMs);
-		this.#clock.skip(durationMs - 2 * endMs);
+		// Nothing runs meanwhile, as when a computer sleeps. Overdue events run late.
+		this.#clock.now += durationMs - 2 * endMs;
 		this.#disturb();
 		this.pass(endMs);
 		this.#connections.silent.clear();
