@@ -58,9 +58,8 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
  */
 async function isFinished(folder: string, exponent: number): Promise<boolean> {
 	const { DatabaseReader } = await import("../storage/reader.ts");
-	let reader: InstanceType<typeof DatabaseReader> | undefined;
 	try {
-		reader = new DatabaseReader(folder);
+		using reader = new DatabaseReader(folder);
 		const { agenda, primes } = reader.values();
 		const isThis = (each: { readonly exponent: number }): boolean => each.exponent === exponent;
 		if (agenda?.tests.some((test) => isThis(test) && test.reason === "confirmation") === true) return false;
@@ -68,7 +67,5 @@ async function isFinished(folder: string, exponent: number): Promise<boolean> {
 	} catch (error) {
 		if (!(error instanceof StorageError)) throw error;
 		return false;
-	} finally {
-		reader?.close();
 	}
 }

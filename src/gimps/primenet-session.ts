@@ -43,7 +43,7 @@ interface SessionOptions extends Omit<AutoPrimeNetOptions, "folder" | "onAnswer"
 
 export class PrimeNetSession {
 	readonly #options: SessionOptions;
-	readonly #intake = new rules.Intake();
+	readonly intake = new rules.Intake();
 	#client!: AutoPrimeNet;
 	/** The assignments that the server has cancelled but that are still in worktodo.txt: a map from id to reason. */
 	readonly #ended = new Map<string, string>();
@@ -94,7 +94,7 @@ export class PrimeNetSession {
 	get warnings(): string[] {
 		const now = performance.now();
 		const recent = [...this.#warnings].filter(([, at]) => now - at < WARNING_SHOWN_MS).map(([warning]) => warning);
-		return [...recent, this.#limitWarning ?? this.#intake.warning(now) ?? []].flat();
+		return [...recent, this.#limitWarning ?? this.intake.warning(now) ?? []].flat();
 	}
 
 	/**
@@ -105,7 +105,7 @@ export class PrimeNetSession {
 		const { folder, log, signal } = this.#options;
 		await takeOverFromPrime95(folder.path, { signal, log });
 		const { assignments } = await folder.read();
-		this.#intake.onStart(assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
+		this.intake.onStart(assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
 	}
 
 	/** Keeps AutoPrimeNet running, and reacts to the server's responses, until stop() is called. */
@@ -144,8 +144,8 @@ export class PrimeNetSession {
 		if (!this.#hasLostLine) return false;
 
 		const now = performance.now();
-		const pauseMs = this.#intake.pauseMs(now);
-		if (pauseMs > MAX_AWAITED_PAUSE_MS) throw new EngineError(this.#intake.warning(now));
+		const pauseMs = this.intake.pauseMs(now);
+		if (pauseMs > MAX_AWAITED_PAUSE_MS) throw new EngineError(this.intake.warning(now));
 
 		const { signal } = this.#options;
 		await sleep(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
@@ -157,7 +157,7 @@ export class PrimeNetSession {
 		// At the assignment limit nothing can be fetched, so restart AutoPrimeNet only if there may be an assignment to
 		// return to the server.
 		if (this.#limitWarning !== undefined && !this.#needsOtherWork) return;
-		if (this.#intake.pauseMs(performance.now()) === 0) this.#client.requestWork({ isUrgent: this.#needsOtherWork });
+		if (this.intake.pauseMs(performance.now()) === 0) this.#client.requestWork({ isUrgent: this.#needsOtherWork });
 	}
 
 	/**
@@ -165,14 +165,6 @@ export class PrimeNetSession {
 	 */
 	async unreserve(exponent: number): Promise<void> {
 		await this.#client.run("--unreserve", String(exponent));
-	}
-
-	onProgress(exponent: number): void {
-		this.#intake.onProgress(exponent);
-	}
-
-	onResult(exponent: number): void {
-		this.#intake.onResult(exponent);
 	}
 
 	/** The reason not to start this certificate; undefined if it can run. */
@@ -184,7 +176,7 @@ export class PrimeNetSession {
 	#onAnswer(answer: rules.Answer): void {
 		const reaction = rules.reactionTo(answer);
 		if (reaction.type === "fetched") {
-			this.#intake.onFetched(performance.now(), reaction);
+			this.intake.onFetched(performance.now(), reaction);
 			this.#fetchedIds.add(reaction.id);
 		}
 
@@ -205,7 +197,7 @@ export class PrimeNetSession {
 	/** Updates the FetchPolicy and gives back unusable work. AutoPrimeNet must not be running. */
 	async #prepare(): Promise<void> {
 		await this.#review();
-		for (const fetched of this.#intake.takeGiveBacks()) await this.#unlessFilesFail(() => this.#giveBack(fetched));
+		for (const fetched of this.intake.takeGiveBacks()) await this.#unlessFilesFail(() => this.#giveBack(fetched));
 		this.#needsOtherWork = false;
 	}
 
@@ -238,9 +230,9 @@ export class PrimeNetSession {
 			);
 
 			const now = performance.now();
-			if (this.#intake.onUnusable(now, lines)) this.#onLostLine();
+			if (this.intake.onUnusable(now, lines)) this.#onLostLine();
 
-			const warning = this.#limitWarning ?? this.#intake.warning(now);
+			const warning = this.#limitWarning ?? this.intake.warning(now);
 			if (warning !== undefined && warning !== this.#loggedPause) log(warning);
 			this.#loggedPause = warning;
 		};
@@ -306,7 +298,7 @@ export class PrimeNetSession {
 
 			if (dropped.assignment !== undefined) workers.abandon(dropped.assignment);
 			log(`worktodo.txt: stopped and commented out: ${excerpt(dropped.line)} (${dropped.reason})`);
-			this.#intake.onDropped(performance.now(), id);
+			this.intake.onDropped(performance.now(), id);
 			this.#onLostLine();
 		}
 	}

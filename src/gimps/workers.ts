@@ -65,7 +65,7 @@ export class Workers {
 	/** Set once the workers have stopped because of `isLeaving`. */
 	hasLeft = false;
 	readonly #options: WorkersOptions;
-	readonly #lines: WorkQueue;
+	readonly lines: WorkQueue;
 	readonly #jobsByWorker = new Map<number, RunningJob>();
 	/** For each running job, the number of consecutive polls in which its line was missing from worktodo.txt. */
 	readonly #pollsWithoutLine = new WeakMap<RunningJob, number>();
@@ -79,7 +79,7 @@ export class Workers {
 
 	constructor(options: WorkersOptions) {
 		this.#options = options;
-		this.#lines = new WorkQueue(options.folder, options.log, (certificate) =>
+		this.lines = new WorkQueue(options.folder, options.log, (certificate) =>
 			this.#jobsOf(certificate).length > 0 ? undefined : options.whyNot?.(certificate),
 		);
 	}
@@ -87,15 +87,6 @@ export class Workers {
 	/** The number of running requests to the engine. */
 	get computing(): number {
 		return this.#computations.size;
-	}
-
-	/** The lines that are valid but cannot be run, as of the last time that worktodo.txt was read. */
-	get blocked(): UnusableLine[] {
-		return this.#lines.blocked;
-	}
-
-	get setAside(): UnusableLine[] {
-		return this.#lines.setAside;
 	}
 
 	/** A warning for each job that continues although its line was deleted. */
@@ -108,7 +99,7 @@ export class Workers {
 	/** Reads worktodo.txt, and returns all assignments that cannot be done. Also works outside run(). */
 	async readUnusable(): Promise<UnusableLine[]> {
 		await this.#readLines(this.#options.signal);
-		return this.#lines.unusable;
+		return this.lines.unusable;
 	}
 
 	/** Saves and stops the running job for an assignment that has been removed from worktodo.txt. */
@@ -128,29 +119,20 @@ export class Workers {
 		);
 	}
 
-	/** The keyOf() of each assignment that is still done after `isLeaving` is set, even if it has no save file. */
-	get promised(): readonly string[] {
-		return this.#lines.promised;
-	}
-
-	set promised(keys: readonly string[]) {
-		this.#lines.promised = keys;
-	}
-
 	/** The assignments that are still done after `isLeaving` is set. */
 	get toFinish(): Assignment[] {
 		const lines = this.#runningLines();
 		for (;;) {
-			const next = this.#lines.next(lines, { isOnlyBegun: true });
+			const next = this.lines.next(lines, { isOnlyBegun: true });
 			if (next === undefined) return lines;
 			lines.push(next);
 		}
 	}
 
 	get queue(): QueueState {
-		const waiting = this.#lines.waiting(this.#runningLines());
+		const waiting = this.lines.waiting(this.#runningLines());
 		const started = this.#lastJobNumber - this.#freedJobNumbers.length;
-		return { started, running: this.#jobsByWorker, waiting, isUnread: this.#lines.isUnread };
+		return { started, running: this.#jobsByWorker, waiting, isUnread: this.lines.isUnread };
 	}
 
 	/**
@@ -170,7 +152,7 @@ export class Workers {
 		const { workers, signal, engine, folder } = this.#options;
 		const saved = (await engine.savedTests()).map(({ exponent }) => exponent);
 		const ofPrime95 = await retryAfterOutage(folder.path, signal, () => unfinishedTests(folder.path));
-		for (const exponent of [...saved, ...ofPrime95]) this.#lines.begun.add(exponent);
+		for (const exponent of [...saved, ...ofPrime95]) this.lines.begun.add(exponent);
 
 		// If one worker fails, the others stop too.
 		const failure = new AbortController();
@@ -186,7 +168,7 @@ export class Workers {
 		await watching;
 		await folder.tidy();
 		stop.throwIfAborted();
-		return !this.#lines.hasSkippedWork;
+		return !this.lines.hasSkippedWork;
 	}
 
 	/**
@@ -206,7 +188,7 @@ export class Workers {
 
 	#reportDeletedLines(): void {
 		for (const job of this.#jobsByWorker.values()) {
-			const isMissing = !job.preempt.signal.aborted && !this.#lines.lists(job.assignment.exponent);
+			const isMissing = !job.preempt.signal.aborted && !this.lines.lists(job.assignment.exponent);
 			const polls = isMissing ? (this.#pollsWithoutLine.get(job) ?? 0) + 1 : 0;
 			this.#pollsWithoutLine.set(job, polls);
 			if (polls === POLLS_UNTIL_DELETED) this.#options.log(deletedLineWarning(job));
@@ -219,7 +201,7 @@ export class Workers {
 	 */
 	#jobToPreempt(): RunningJob | undefined {
 		const { workers, folder } = this.#options;
-		const { displaced } = this.#lines;
+		const { displaced } = this.lines;
 		const next = this.#jobsByWorker.size === workers ? this.#nextLine() : undefined;
 		const jobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
 		if (next?.type === "Cert") return jobs.length === workers ? jobs[0] : undefined;
@@ -247,20 +229,20 @@ export class Workers {
 			if (this.isLeaving && this.#jobsByWorker.size === 0 && this.#nextLine() === undefined) this.hasLeft = true;
 			if (this.hasLeft) return;
 
-			if (this.#lines.isEmpty && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
-				const failed = this.#lines.hasFailures ? ", apart from the assignments that failed" : "";
+			if (this.lines.isEmpty && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
+				const failed = this.lines.hasFailures ? ", apart from the assignments that failed" : "";
 				log(`out of work${failed}${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
 				this.#hasLoggedOutOfWork = true;
 			}
 
-			if (exitWhenDone && this.#lines.isEmpty) return;
+			if (exitWhenDone && this.lines.isEmpty) return;
 			if (!isPaused() && !this.isLeaving) onIdle?.();
 			await waitForNextPoll(stop);
 		}
 	}
 
 	async #doLine(worker: number, assignment: Assignment, stop: AbortSignal): Promise<void> {
-		const attemptId = this.#lines.attemptId(assignment);
+		const attemptId = this.lines.attemptId(assignment);
 		const number = this.#freedJobNumbers.pop() ?? ++this.#lastJobNumber;
 		const preempt = new AbortController();
 		this.#jobsByWorker.set(worker, { assignment, number, preempt });
@@ -273,18 +255,18 @@ export class Workers {
 				onResult: (result) => this.#options.onResult(worker, result),
 			});
 			// Saves of P-1 would otherwise make a leaving worker go on to the test of the same exponent.
-			if (assignment.type === "test" || this.isLeaving) this.#lines.markTested(assignment.exponent);
-			this.promised = this.promised.filter((key) => matchingIndexes(key, [assignment]).length === 0);
+			if (assignment.type === "test" || this.isLeaving) this.lines.markTested(assignment.exponent);
+			this.lines.promised = this.lines.promised.filter((key) => matchingIndexes(key, [assignment]).length === 0);
 		} catch (error) {
 			// Preemption or a disk outage is not a failure: the job resumes later if its line is still in worktodo.txt.
 			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {
-				this.#lines.begun.add(assignment.exponent);
+				this.lines.begun.add(assignment.exponent);
 				this.#freedJobNumbers.push(number);
 				return;
 			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
 
-			this.#lines.markFailed(attemptId, assignment.exponent, error.message);
+			this.lines.markFailed(attemptId, assignment.exponent, error.message);
 			const cause = `${nameOf(assignment)}: failed and was set aside: ${error.message}`;
 			this.#options.log(cause);
 			this.#options.onFailure?.(cause);
@@ -315,11 +297,11 @@ export class Workers {
 
 	#readLines(signal: AbortSignal): Promise<void> {
 		const { folder } = this.#options;
-		return retryAfterOutage(folder.path, signal, async () => this.#lines.update(await folder.read()));
+		return retryAfterOutage(folder.path, signal, async () => this.lines.update(await folder.read()));
 	}
 
 	#nextLine(): Assignment | undefined {
-		return this.#lines.next(this.#runningLines(), { isOnlyBegun: this.isLeaving });
+		return this.lines.next(this.#runningLines(), { isOnlyBegun: this.isLeaving });
 	}
 
 	#runningLines(): Assignment[] {

@@ -136,16 +136,13 @@ function explainLockError(error: unknown, folder: string): unknown {
 export function isLocked(folder: string): boolean | undefined {
 	if (!existsSync(join(folder, "lock.pid"))) return false;
 
-	let database: DatabaseSync | undefined;
 	try {
 		accessSync(join(folder, "lock.sqlite"), constants.W_OK);
-		database = openSqlite(join(folder, "lock.sqlite"));
+		using database = openSqlite(join(folder, "lock.sqlite"));
 		takeLock(database, PROBE_WAIT_MS);
 		return false;
 	} catch (error) {
 		return isBusy(error) ? true : undefined;
-	} finally {
-		database?.close();
 	}
 }
 

@@ -85,13 +85,9 @@ function memberIn({ folder, name: folderName }: Occupant): { label: string; isNa
 	const unreadable = { label: folderName, isNamed: false };
 	return attempt(() => {
 		const key = readPublicKey(folder);
-		const reader = new DatabaseReader(folder);
-		try {
-			const summaries = Array.from(reader.batches({ key, from: NAME_EXPONENT, to: NAME_EXPONENT }), summarize);
-			const name = summaries.findLast((summary) => summary.name !== undefined)?.name ?? "";
-			return { label: memberNames([{ key, name }])(key), isNamed: name !== "" };
-		} finally {
-			reader.close();
-		}
+		using reader = new DatabaseReader(folder);
+		const summaries = Array.from(reader.batches({ key, from: NAME_EXPONENT, to: NAME_EXPONENT }), summarize);
+		const name = summaries.findLast((summary) => summary.name !== undefined)?.name ?? "";
+		return { label: memberNames([{ key, name }])(key), isNamed: name !== "" };
 	}, unreadable);
 }

@@ -6,7 +6,7 @@ import { plural } from "../../common/plural.ts";
 import { removeProof } from "../../daemon/compute/proofs/list-proofs.ts";
 import { readHeader } from "../../daemon/compute/proofs/proof-header.ts";
 import { provedTests, RESULTS_FILE } from "../../gimps/upload-state.ts";
-import { noteUploaded } from "../../gimps/uploaded-list.ts";
+import { noteUploaded } from "../../gimps/exponent-lists.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { isInUse } from "../../storage/idle-folders.ts";

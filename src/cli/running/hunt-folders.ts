@@ -14,6 +14,7 @@ import { readPublicKey } from "../../storage/identity.ts";
 import { DatabaseReader } from "../../storage/reader.ts";
 import { StorageError } from "../../storage/types.ts";
 import type { NodeChoice } from "../local-nodes.ts";
+import { aligned } from "../terminal/overview-lines.ts";
 
 /**
  * Returns a table of node and job folders with their saved tests, or "" if it would add nothing to the nodes' own
@@ -37,11 +38,7 @@ export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 	if (shown.length === 0) return "";
 
 	const rows = shown.map((folder) => [folder.name, describeWhereabouts(folder), describeTests(folder)]);
-	const [nameWidth, stateWidth] = [0, 1].map((column) => Math.max(...rows.map((row) => row[column]!.length)));
-	const table = rows.map(
-		([name, state, tests]) => `  ${name!.padEnd(nameWidth!)}  ${state!.padEnd(stateWidth!)}  ${tests}`,
-	);
-	const lines = ["Folders, with their saved tests:", ...table, ...advice(folders)];
+	const lines = ["Folders, with their saved tests:", ...aligned(rows), ...advice(folders)];
 	return lines.map((line) => `${sanitize(line)}\n`).join("");
 }
 
@@ -52,9 +49,8 @@ function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): v
 	const changedAt = (path: string): number =>
 		Math.max(...["", "-wal"].map((suffix) => attempt(() => statSync(databasePath(path) + suffix).mtimeMs, 0)));
 	const [newest] = all.map(({ folder: path }) => ({ path, at: changedAt(path) })).toSorted((a, b) => b.at - a.at);
-	let reader: DatabaseReader | undefined;
 	try {
-		reader = new DatabaseReader(newest!.path);
+		using reader = new DatabaseReader(newest!.path);
 		const { standing } = reader.values();
 		const ownKey = attempt(() => readPublicKey(newest!.path), "");
 		const isTrusted = (key: string): boolean =>
@@ -74,8 +70,6 @@ function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): v
 	} catch (error) {
 		// Ignore an unreadable database. All saved tests are then listed.
 		if (!(error instanceof StorageError)) throw error;
-	} finally {
-		reader?.close();
 	}
 }
 

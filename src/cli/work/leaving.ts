@@ -19,7 +19,7 @@ export function resumeLeaving(workers: Workers, dataDir: string, log: (line: str
 	if (promised === undefined) return;
 
 	workers.isLeaving = true;
-	workers.promised = promised;
+	workers.lines.promised = promised;
 	log(LEAVING_NOTE);
 }
 
@@ -30,8 +30,8 @@ export function answerLeave(workers: Workers, dataDir: string, isLeaving: boolea
 
 	const { toFinish } = workers;
 	workers.isLeaving = isLeaving;
-	workers.promised = isLeaving ? [...new Set([...workers.promised, ...toFinish.map(keyOf)])] : [];
-	const refusal = setMarker(dataDir, "leaving", isLeaving, workers.promised);
+	workers.lines.promised = isLeaving ? [...new Set([...workers.lines.promised, ...toFinish.map(keyOf)])] : [];
+	const refusal = setMarker(dataDir, "leaving", isLeaving, workers.lines.promised);
 	const caveats = refusal === undefined ? [] : [`a restart will undo this, because ${refusal}`];
 	if (!isLeaving) return say("the work is no longer leaving", ...caveats);
 
@@ -64,7 +64,7 @@ export async function finishLeaving({ workers, client, dir, dataDir, signal, log
 	setMarker(dataDir, "leaving", false);
 	log("exiting, as requested with gimps-node leave");
 
-	const count = workers.queue.waiting.length + workers.blocked.length;
+	const count = workers.queue.waiting.length + workers.lines.blocked.length;
 	if (count === 0) return;
 
 	const remedy = client === undefined ? "" : ': to return one to GIMPS, run "gimps-node work --give-back EXPONENT"';

@@ -186,7 +186,7 @@ async function work(
 			waitingForDisk.delete(step.exponent);
 			progress.show(worker, step);
 			writeMlucasProgress(dir, step);
-			client?.onProgress(step.exponent);
+			client?.intake.onProgress(step.exponent);
 		},
 		onStep: (worker, step) => {
 			waitingForDisk.delete(step.exponent);
@@ -199,7 +199,7 @@ async function work(
 			resultCount++;
 			waitingForDisk.delete(Number(result["exponent"]));
 
-			client?.onResult(Number(result["exponent"]));
+			client?.intake.onResult(Number(result["exponent"]));
 			progress.clear(worker);
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
@@ -255,7 +255,7 @@ async function work(
 	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
 	const writeStatus = startStatusFile({
 		files,
-		writeMetrics: (status) => writeMetrics(config.metrics, { ...status, setAside: workers.setAside }, dir),
+		writeMetrics: (status) => writeMetrics(config.metrics, { ...status, setAside: workers.lines.setAside }, dir),
 		timing: scaleTiming(STATUS_TIMING, config.timerScale),
 		workers: config.workers,
 		progress,
@@ -264,7 +264,7 @@ async function work(
 		isComputing: () => workers.computing > stalled().length,
 		waitingForDisk: () => (folder.isDiskFull && workers.computing === 0 ? running() : stalled()),
 		held: () => client?.held,
-		setAside: () => workers.blocked,
+		setAside: () => workers.lines.blocked,
 		warnings: () => ({
 			hung: engine.hangs?.() ?? [],
 			deleted_line: workers.warnings,

@@ -1,6 +1,7 @@
 // The latest results that this node has computed, taken from the stored batches of its journal (its signed log of
 // results), for `status` and the dashboard. Imported factors and checked proofs are in that journal too, but are the
 // work of others.
+import { isComputedByOthers } from "../../gimps/result.ts";
 import { type HuntState, LATEST_RESULTS } from "../../status/node-state.ts";
 import { type Batch, decoded, recordsOf } from "../../search/batch.ts";
 import { claimsPrime, type ResultRecord } from "../../search/record.ts";
@@ -34,9 +35,7 @@ export class OwnResults {
 }
 
 function resultsIn(batch: Batch): OwnResult[] {
-	const computed = recordsOf(decoded(batch)).filter(
-		(record) => (record.kind === "factor" ? record.isListed : record.isByProof) !== true,
-	);
+	const computed = recordsOf(decoded(batch)).filter((record) => !isComputedByOthers(record));
 	return computed
 		.slice(-LATEST_RESULTS)
 		.toReversed()
