@@ -29,7 +29,7 @@ for (const cause of ["a peer's small prime", "Sleep"]) {
 	});
 }
 
-it.for([false, true])("a larger --to tests the rest of the small exponents (begun test: %s)", (isBegun) => {
+it.for([false, true])("a larger --to tests the rest of the small exponents (test in progress: %s)", (isBegun) => {
 	const node = new ScriptedNode({ secondsPerTest: (exponent) => (exponent < 4_096 ? 0.001 : 30), searches: isBegun });
 	node.pass(5 * SECOND);
 
@@ -54,7 +54,7 @@ it("a node that runs no tests does not report its range as done", () => {
 	expect(node.events("range-settled")).toEqual([]);
 });
 
-it("a begun test in the range continues from its start if its save is gone", () => {
+it("an unfinished test in the range continues from its start if its save is gone", () => {
 	const node = new ScriptedNode({ secondsPerTest: 100_000 });
 	node.pass(0);
 	const { tests } = node;
