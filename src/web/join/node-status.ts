@@ -1,10 +1,11 @@
 // What the worker of a visitor's node (node-worker.ts) reports to the main thread.
+import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 export interface TestStatus {
 	/** The running test, or null. `done` is its progress from 0 to 1. */
 	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
-	/** How many exponents the node has tested or factored, in all visits. */
+	/** How many exponents the node has tested or factored, in all visits (see isCounted()). */
 	readonly testCount: number;
 	/** Why the latest test has failed; null if it has not. */
 	readonly testError: string | null;
@@ -41,3 +42,15 @@ export const INITIAL_STATUS: NodeStatus = {
 	broadcast: null,
 	isStorageFailing: false,
 };
+
+/**
+ * Whether an exponent counts towards the visitor's totals. As in the table of members, the small ones don't: each node
+ * tests them itself, so it finds their primes without getting the credit, and may repeat them after a reload.
+ */
+export function isCounted(exponent: number): boolean {
+	return exponent >= MIN_SHARED_EXPONENT;
+}
+
+export function countFinds({ primes }: Pick<NodeStatus, "primes">): number {
+	return primes.filter(({ exponent, isOwnFind }) => isOwnFind && isCounted(exponent)).length;
+}

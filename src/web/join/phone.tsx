@@ -10,6 +10,7 @@ import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/f
 import { Mersenne, useRedraw } from "../common/ui.tsx";
 import type { BrowserNode } from "./browser-node.ts";
 import { Neighbours } from "./neighbours.tsx";
+import { countFinds } from "./node-status.ts";
 import { Moved, Stopped } from "./stopped.tsx";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
@@ -146,8 +147,8 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 }
 
 function Work({ node }: { readonly node: BrowserNode }) {
-	const { testing, testCount, testError, primes } = node.status;
-	const found = primes.filter(({ isOwnFind }) => isOwnFind).length;
+	const { testing, testCount, testError } = node.status;
+	const found = countFinds(node.status);
 	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
 	if (node.pauseReason !== "") {
 		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;

@@ -31,7 +31,7 @@ export class BrowserStorage {
 	seed: Uint8Array = newSeed();
 	/** The most recently saved state of a primality test. */
 	unfinishedTest: SequenceState | null = null;
-	/** How many exponents the node has tested or factored. Its journal omits the small ones. */
+	/** How many exponents the node has tested or factored. */
 	testCount = 0;
 	#database: Database | null = null;
 	/** The batches of results in each journal (signed log), by its owner's public key. */
