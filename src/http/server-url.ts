@@ -19,13 +19,9 @@ const LOOPBACK_OF_WILDCARD = new Map([
 ]);
 
 /** The "bad ports" of the Fetch standard that need no root, which belong to other protocols such as X11. */
-const BLOCKED_PORTS = new Set([
+export const BLOCKED_PORTS: ReadonlySet<number> = new Set([
 	1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669, 6679, 6697, 10080,
 ]);
-
-export function isBlockedByBrowsers(port: number): boolean {
-	return BLOCKED_PORTS.has(port);
-}
 
 /**
  * Rejects with EADDRINUSE if another program listens on this port's loopback address, and so would receive our

@@ -14,7 +14,7 @@ import { isLoopback } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { visitorName } from "../common/visitor-name.ts";
 import { clientAddress } from "./client-address.ts";
-import { NO_STORE, json, listen, refuseUpgrade, text } from "./http.ts";
+import { json, listen, refuseUpgrade, text } from "./http.ts";
 import { waitForBuiltFile } from "../platform/built-files.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
 import type { WatchedNode } from "./nodes.ts";
@@ -147,15 +147,11 @@ export async function startVisitors(options: VisitorsOptions) {
 		async ({ path, headers }) => {
 			const file = routeOf(path).join("/");
 			if (file === "network") {
-				return json(
-					{ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo,
-					200,
-					NO_STORE,
-				);
+				return json({ ...network(), visitors: list(), is_class: attend !== undefined } satisfies NetworkInfo);
 			}
 
 			if (file === "class/network" && options.classNetwork !== undefined) {
-				return json(options.classNetwork(), 200, NO_STORE);
+				return json(options.classNetwork());
 			}
 
 			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL))) {
