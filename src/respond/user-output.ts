@@ -55,25 +55,17 @@ export class UserOutput {
 		return currentCall.run({ output: this, message }, run);
 	}
 
-	add(text: string, isError: boolean, message: Message | null): void {
-		this.#add(isError ? "error" : "printed", text, message);
-	}
-
 	/** Records that the node has refused or changed something that the user's code asked for. */
 	addNotice(text: string, message: Message | null): void {
-		this.#add("notice", text, message);
+		this.add("notice", text, message);
 		const kind = text.replaceAll(/\d+(, \d+)*/g, "");
 		if (this.#noticeKinds.has(kind) || this.#noticeKinds.size >= MAX_NOTICE_KINDS) return;
 		this.#noticeKinds.add(kind);
 		this.onNewNotice(shorten(text, MAX_TEXT_LENGTH));
 	}
 
-	/** Records that an action was invalid. The line is both an error and a notice. */
-	addRefusal(text: string, message: Message | null): void {
-		this.#add("refusal", text, message);
-	}
-
-	#add(kind: "error" | "refusal" | "printed" | "notice", text: string, message: Message | null): void {
+	/** Records a line. A "refusal" says that an action was invalid, and is both an error and a notice. */
+	add(kind: "error" | "refusal" | "printed" | "notice", text: string, message: Message | null): void {
 		const now = performance.now();
 		const name = kind !== "error" && message?.msg_type === "PRIME" ? `${kind} on PRIME` : kind;
 		const group = this.#groups.get(name) ?? { lines: [], rate: new TokenBucket(now, LINE_RATE), omitted: 0 };
@@ -131,7 +123,7 @@ export class UserOutput {
 /** Records a line for the node whose user code is running, if there is one. */
 export function recordPrinted(text: string, isError: boolean): void {
 	const call = currentCall.getStore();
-	call?.output.add(text, isError, call.message);
+	call?.output.add(isError ? "error" : "printed", text, call.message);
 }
 
 /** Records a notice for the node whose user code is running, if there is one. */

@@ -31,8 +31,13 @@ export class PeerHistory {
 		this.#recordOf(peer).messages_sent++;
 	}
 
+	/** Counts a protocol violation. The list has one item for each of the latest error texts, the most recent one last. */
 	addViolation(peer: number | null, error: string, timestamp: number): void {
-		addViolation(this.#recordOf(peer).faults, error, timestamp);
+		const { faults } = this.#recordOf(peer);
+		const index = faults.findIndex((violation) => violation.error === error);
+		const earlierCount = index < 0 ? 0 : faults.splice(index, 1)[0]!.count;
+		faults.push({ error, count: earlierCount + 1, last: timestamp });
+		if (faults.length > MAX_VIOLATION_KINDS) faults.shift();
 	}
 
 	/** Records when a peer was evicted; `at` is null if it has returned. Unknown peers are ignored. */
@@ -77,14 +82,4 @@ export class PeerHistory {
 		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
 		return added;
 	}
-}
-
-/**
- * Counts a protocol violation. The list has one item for each of the latest error texts, with the most recent one last.
- */
-function addViolation(violations: Violation[], error: string, timestamp: number): void {
-	const index = violations.findIndex((violation) => violation.error === error);
-	const earlierCount = index < 0 ? 0 : violations.splice(index, 1)[0]!.count;
-	violations.push({ error, count: earlierCount + 1, last: timestamp });
-	if (violations.length > MAX_VIOLATION_KINDS) violations.shift();
 }

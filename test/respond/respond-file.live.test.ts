@@ -292,10 +292,10 @@ it("a node that restarts continues with the latest version", async () => {
 
 it("the error of a failed load disappears, even if the next load follows immediately", () => {
 	const output = new UserOutput();
-	output.add("SyntaxError", true, null);
+	output.add("error", "SyntaxError", null);
 
 	const lastOld = output.sequence;
-	output.add("loading", false, null);
+	output.add("printed", "loading", null);
 	output.discardOldVersion(lastOld);
 	expect(output.state().output).toMatchObject([{ text: "loading" }]);
 });

@@ -29,10 +29,6 @@ const RECORD = s.object({
 
 export type StudentRecord = s.Parsed<typeof RECORD>;
 
-export function newRecord(name: string): StudentRecord {
-	return s.parse(RECORD, { name });
-}
-
 export function parseRecord(raw: unknown): StudentRecord {
 	const record = s.parse(RECORD, raw);
 	// A stored record may lack `best` and `furthest`.

@@ -259,10 +259,10 @@ export function examplesOf(task: Task, language: Language): Example[] {
 	if (task === "challenge") return [{ id: "start", name: "floods (start over)", code: startOf(task, language) }];
 	const routines = Object.values(ROUTINES[language]).map(({ solution }) => solution);
 	return [
-		...FUNCTIONS[language].mistakes.map(([name], index) => ({
+		...FUNCTIONS[language].mistakes.map(([name, ...changes], index) => ({
 			id: String(index),
 			name,
-			code: withMistake(language, index),
+			code: changes.reduce((text, [from, to]) => text.replace(from, () => to), solutionOf(language)),
 		})),
 		{ id: "solved", name: "is correct", code: solutionOf(language) },
 		{ id: "hard", name: "solves hard mode", code: [solutionOf(language), ...routines].join("\n") },
@@ -279,14 +279,4 @@ export function isUnedited(code: string, language: Language): boolean {
 /** Returns the source code of the model solution. */
 export function solutionOf(language: Language): string {
 	return FUNCTIONS[language].passages.map((versions) => versions.at(-1)!.text).join("");
-}
-
-/** Returns the model solution with one deliberate mistake, chosen by its index in `mistakes`. */
-export function withMistake(language: Language, mistake: number): string {
-	const [, ...changes] = FUNCTIONS[language].mistakes[mistake]!;
-	return applyChanges(solutionOf(language), changes);
-}
-
-function applyChanges(code: string, changes: readonly Change[]): string {
-	return changes.reduce((text, [from, to]) => text.replace(from, () => to), code);
 }

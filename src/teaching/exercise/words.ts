@@ -69,7 +69,3 @@ export function describeActions({ actions, refused, wrongValues, error }: CallRe
 	if (evicted.length > 0) parts.push(`evicted ${namesOf(evicted)}`);
 	return [...parts, ...wrongParts].join("; ") || "did nothing";
 }
-
-export function formatCount(count: number): string {
-	return count.toLocaleString("en");
-}

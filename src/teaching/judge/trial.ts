@@ -166,6 +166,12 @@ export class Trial {
 		await this.poll(() => !link.isOpen || link.owedPongs === 0, RESPONSE_MS);
 	}
 
+	/** Sends a PING on the link, and fails the current check unless a PONG follows in time. */
+	async assertAnswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
+		const ping = link.send("PING");
+		await this.eventually(() => link.messages("PONG", ping.at)[0], RESPONSE_MS, reason, ...evidence, ping);
+	}
+
 	/**
 	 * Fails the current check if the node answers the message that has just been sent on the link. PONGs for earlier
 	 * PINGs don't count, nor does the one for the PING that sync() sends.

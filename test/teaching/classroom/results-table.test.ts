@@ -1,14 +1,14 @@
 // The teacher's table of results, as spreadsheets read it.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { newRecord, parseRecord } from "../../../src/teaching/classroom/student-record.ts";
+import { parseRecord } from "../../../src/teaching/classroom/student-record.ts";
 import { recordResult } from "../../../src/teaching/classroom/student-reports.ts";
 import { formatResults } from "../../../src/teaching/classroom/results-table.ts";
 
 test("a table with accents begins with a byte-order mark, and counts the rules of students in a browser", () => {
 	const records = [
 		{
-			...newRecord("Zo\u00eb; B"),
+			...parseRecord({ name: "Zo\u00eb; B" }),
 			id: 7,
 			next: "ttl \u2212 1",
 			rules: [true, false, true],
@@ -16,7 +16,7 @@ test("a table with accents begins with a byte-order mark, and counts the rules o
 			furthest: [true, true, true],
 			score: 640,
 		},
-		newRecord("ben"),
+		parseRecord({ name: "ben" }),
 	];
 	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
 		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score;finished;required rules;bonus rules",
@@ -36,7 +36,7 @@ test("a finished student differs from one with as many rules, of which one is th
 test("the best result has the most rules of any kind, and the last columns have the most required rules", () => {
 	const withHardMode = Array.from({ length: 12 }, (_, index) => index !== 7 && index !== 8);
 	const finished = Array.from({ length: 9 }, (_, index) => index !== 8);
-	const record = newRecord("");
+	const record = parseRecord({ name: "" });
 	for (const rules of [withHardMode, finished, [false]]) recordResult(record, { rules }, 0);
 
 	const records = [record, parseRecord(JSON.parse(JSON.stringify(record)))];
@@ -48,7 +48,7 @@ test("no text of a student starts a formula, whichever separator the spreadsheet
 	const text = fc.string({ unit: fc.constantFrom(...Array.from('=+-@;,"\t\n a1')) });
 	await fc.assert(
 		fc.property(text, text, fc.constantFrom(",", ";"), (name, next, separator) => {
-			const cells = formatResults({ records: [{ ...newRecord(name), next }], finds: [] }, separator).split(
+			const cells = formatResults({ records: [{ ...parseRecord({ name }), next }], finds: [] }, separator).split(
 				/[,;\t\r\n]/,
 			);
 			expect(cells.filter((cell) => /^[ "]*[=+\-@]/.test(cell))).toEqual([]);

@@ -131,13 +131,7 @@ export async function framing(trial: Trial): Promise<void> {
 			"the link of a peer that did nothing wrong was closed",
 			...trial.conversation.entries.slice(-8),
 		);
-		const ping = bystander.send("PING");
-		await trial.eventually(
-			() => bystander.messages("PONG", ping.at)[0],
-			RESPONSE_MS,
-			"the node stopped answering a well-behaved peer",
-			ping,
-		);
+		await trial.assertAnswered(bystander, "the node stopped answering a well-behaved peer");
 	});
 }
 

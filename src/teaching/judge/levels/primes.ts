@@ -471,14 +471,7 @@ export async function stayingResponsive(trial: Trial): Promise<void> {
 			claim,
 		);
 		while (trial.msUntil(claim.at + BLOCKED_WITHIN_MS) > 0) {
-			const ping = link.send("PING");
-			await trial.eventually(
-				() => link.messages("PONG", ping.at)[0],
-				RESPONSE_MS,
-				"the node stops answering PINGs",
-				claim,
-				ping,
-			);
+			await trial.assertAnswered(link, "the node stops answering PINGs", claim);
 			await trial.wait(QUIET_MS);
 		}
 	});
