@@ -1,5 +1,4 @@
-// Formats numbers, times and names for display. Also has a few related helpers: the current time, a sum, and the colour
-// of a node.
+// Formats numbers, times and names for display. Also has the current time, and the colour of a node.
 import { formatDuration } from "../../status/describe/overview-parts.ts";
 import { plural as pluralWith } from "../../common/plural.ts";
 
@@ -11,12 +10,12 @@ export function formatInt(value: number): string {
 	return INTEGER_FORMAT.format(value);
 }
 
-/** A short form for charts and tables: "0.25", "1,234", "23.4k", "2M". */
+/** A short form for the labels of the strip: "1,234", "23.4k", "2M". */
 export function formatCompact(value: number): string {
 	if (value >= 1e9) return `${Number((value / 1e9).toPrecision(3))}G`;
 	if (value >= 1e6) return `${Number((value / 1e6).toPrecision(3))}M`;
 	if (value >= 1e4) return `${Number((value / 1e3).toPrecision(3))}k`;
-	return value >= 100 || Number.isInteger(value) ? formatInt(value) : String(Number(value.toPrecision(2)));
+	return formatInt(value);
 }
 
 export { formatDuration };

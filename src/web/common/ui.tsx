@@ -118,6 +118,18 @@ export function useDrawingSize() {
 	return { box, width, windowHeight: document.documentElement.clientHeight / zoom, svgSize };
 }
 
+/** Listens to these events of the window while the component is shown. It keeps its first `listener`. */
+export function useWindowEvents<Type extends keyof WindowEventMap>(
+	types: readonly Type[],
+	listener: (event: WindowEventMap[Type]) => void,
+): void {
+	useEffect(() => {
+		const listening = new AbortController();
+		for (const type of types) addEventListener(type, listener, { signal: listening.signal });
+		return () => listening.abort();
+	}, []);
+}
+
 export function prefersReducedMotion(): boolean {
 	return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }

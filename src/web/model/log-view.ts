@@ -79,7 +79,7 @@ export class LogView {
 		const mistakes = this.newestMistakesOf(node);
 		const mustShow = (line: Line): boolean =>
 			!hasPrimes || mistakes.has(line) || this.#expanded.has(line) || this.isSelectedMessage(line);
-		return summarise({ lines }, this.isPaused ? Infinity : MAX_LIVE_ROWS, mustShow);
+		return summarise(lines, this.isPaused ? Infinity : MAX_LIVE_ROWS, mustShow);
 	}
 
 	/** Whether the line is a copy of the selected message, or of the message that caused the selected output. */

@@ -18,11 +18,7 @@ export interface Summary {
 export type Row = Line | Summary;
 
 /** Returns the rows of the shortened log, newest first. Lines for which `mustShow` is true are never collapsed. */
-export function summarise(
-	{ lines }: { readonly lines: readonly Line[] },
-	maxRows: number,
-	mustShow: (line: Line) => boolean = () => false,
-): Row[] {
+export function summarise(lines: readonly Line[], maxRows: number, mustShow: (line: Line) => boolean): Row[] {
 	const rows: Row[] = [];
 	const isRoutine = createRoutineTest();
 	let routineCount = 0;

@@ -1,7 +1,7 @@
 // The view "Nodes and logs": up to four nodes side by side, each with its state, its buttons and its log. With more
 // nodes, a table chooses among them.
 import { useEffect } from "preact/hooks";
-import { useRedraw } from "../common/ui.tsx";
+import { useRedraw, useWindowEvents } from "../common/ui.tsx";
 import { LogView } from "../model/log-view.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -51,15 +51,11 @@ export function Nodes() {
 	const redraw = useRedraw();
 	const [all, chosen] = [allNodes(), chosenNodes()];
 	view.update(all);
-	useEffect(() => {
-		const onKeyDown = ({ key }: KeyboardEvent): void => {
-			if (key !== "Escape") return;
-			view.resume();
-			redraw();
-		};
-		addEventListener("keydown", onKeyDown);
-		return () => removeEventListener("keydown", onKeyDown);
-	}, []);
+	useWindowEvents(["keydown"], ({ key }) => {
+		if (key !== "Escape") return;
+		view.resume();
+		redraw();
+	});
 
 	const isAssignment = network.cluster?.assignment != null;
 	useEffect(() => {

@@ -1,13 +1,12 @@
 // The grading page, where a lecturer grades a folder of submissions (gossip.html#grade). The files are read in the
 // browser and run in its sandbox (sandbox.ts); nothing is uploaded.
-import { useEffect } from "preact/hooks";
 import { REQUIRED_RULES } from "../../../teaching/exercise/rules.ts";
 import { describeClass, DownloadError } from "../../../teaching/grading/download.ts";
 import { describeUpload } from "../../../teaching/grading/feedback-files.ts";
 import { describeChoices, gradeClass } from "../../../teaching/grading/grade-class.ts";
 import { type Layout, LAYOUTS } from "../../../teaching/grading/layouts.ts";
 import { GradingError } from "../../../teaching/grading/supervise.ts";
-import { useRedraw } from "../../common/ui.tsx";
+import { useRedraw, useWindowEvents } from "../../common/ui.tsx";
 import { type ChosenFile, readChosenFiles } from "./chosen-files.ts";
 import { type Progress, Results } from "./results.tsx";
 import { gradeInSandbox } from "./sandbox.ts";
@@ -53,11 +52,7 @@ function onDrag(event: DragEvent): void {
 
 export function Grading() {
 	redraw = useRedraw();
-	useEffect(() => {
-		const listening = new AbortController();
-		for (const type of ["dragover", "drop"] as const) addEventListener(type, onDrag, { signal: listening.signal });
-		return () => listening.abort();
-	}, []);
+	useWindowEvents(["dragover", "drop"], onDrag);
 
 	const onChosen =
 		(field: "files" | "template") =>
