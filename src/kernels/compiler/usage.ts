@@ -6,6 +6,8 @@ import type { Body, Expression, Statement } from "./syntax-tree.ts";
 export interface FunctionUsage {
 	/** The local integer variables, the most used first. */
 	readonly variables: readonly string[];
+	/** Those of `variables` to which no statement assigns a value. */
+	readonly unassigned: readonly string[];
 	/** The vectors that occur in several basic blocks (runs of code without jumps), the most used first. */
 	readonly sharedVectors: readonly string[];
 	/** The AVX-512 masks that are loaded from the kernel's constants. */
@@ -20,6 +22,7 @@ export const ASSUMED_ITERATIONS = 10;
 
 export function analyzeFunction(functionBody: Body, globals: readonly string[]): FunctionUsage {
 	const variables = new UseCounts();
+	const assigned = new Set<string>(globals);
 	const vectors = new UseCounts();
 	const firstBlockOf = new Map<string, BasicBlock>();
 	const shared = new Set<string>();
@@ -29,6 +32,7 @@ export function analyzeFunction(functionBody: Body, globals: readonly string[]):
 	visitBody(functionBody, 1);
 	return {
 		variables: variables.mostUsedFirst().filter((name) => !globals.includes(name)),
+		unassigned: variables.mostUsedFirst().filter((name) => !assigned.has(name)),
 		sharedVectors: vectors.mostUsedFirst().filter((name) => shared.has(name) && !constantMasks.has(name)),
 		constantMasks: [...constantMasks],
 		hasCalls: argumentCounts.length > 0,
@@ -45,7 +49,10 @@ export function analyzeFunction(functionBody: Body, globals: readonly string[]):
 	}
 
 	function visitStatement(statement: Statement, block: BasicBlock, executions: number): void {
-		if (statement.kind === "set") variables.add(statement.name, executions);
+		if (statement.kind === "set") {
+			variables.add(statement.name, executions);
+			assigned.add(statement.name);
+		}
 		// A mask load without a pointer (empty `parts`) reads from the kernel's table of constants.
 		if (statement.kind === "mask" && statement.parts.length === 0) constantMasks.add(statement.target);
 		for (const vector of [targetOf(statement), ...readsOf(statement)]) {

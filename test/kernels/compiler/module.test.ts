@@ -13,7 +13,7 @@ it("compiles a product of two constants", () => {
 	expect(compile("export function area(): i32 { return 3 * 5; }")).toContain("area");
 });
 
-it.each(["load<i16>(p)", "load<i64>(p)", "p ** 2", "p[0]"])("refuses %s", (expression) => {
+it.each(["load<i16>(p)", "load<i64>(p)", "p ** 2", "p[0]", "p + UNKNOWN"])("refuses %s", (expression) => {
 	expect(() => compile(`export function read(p: usize): i32 { return ${expression}; }`)).toThrow(SyntaxError);
 });
 
