@@ -4,7 +4,7 @@
 // A row can be squared only together with its mirror row, which has the complex conjugate roots of unity. So the rows
 // come in pairs, except for one or two special rows, which are their own mirrors.
 import { EVEN_BITS } from "../../engine/kernel/tables.ts";
-import { I32_BYTES, ROW_TWIDDLES_BYTES, TWIDDLES_BYTES } from "./target.ts";
+import { I32_BYTES, PROCESSOR, ROW_TWIDDLES_BYTES, TWIDDLES_BYTES } from "./target.ts";
 
 /** The size of a row's entry in g_laneRoots. */
 declare const LANE_ROOTS_BYTES: i32;
@@ -46,6 +46,17 @@ export function laneRootsOf(row: i32): usize {
 export function rowTwiddlesOf(row: i32): usize {
 	return g_rowTwiddles + row * g_rowStages * ROW_TWIDDLES_BYTES;
 }
+
+/** Prefetches a long row's twiddle factors. Like the row itself, they have left the cache since the last squaring. */
+export function prefetchTablesOf(row: i32): void {
+	if (PROCESSOR.hasLongRows && PROCESSOR.hasPrefetch) {
+		prefetchRange(rowTwiddlesOf(row), g_rowStages * ROW_TWIDDLES_BYTES);
+		prefetchRange(laneRootsOf(row), LANE_ROOTS_BYTES);
+	}
+}
+
+/** From ../generator/long-rows.ts. */
+declare function prefetchRange(data: usize, bytes: usize): void;
 
 /** Returns the address of the per-sub-FFT twiddle factors for the sub-FFT with the index `node` in its row. */
 export function nodeRootsOf(node: i32): usize {
