@@ -84,10 +84,16 @@ const MAX_MIDDLE_LENGTH = 2 ** 20;
 /** Further radix pairs for AVX-512. */
 const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = WIDE_POINT_COUNTS.map((points) => [points, 1] as const);
 
-/** With AVX-512, these pairs do the same as MIDDLE_RADIX_PAIRS for 1120K and 1440K words, which gains 7 % on Zen 5. */
+/** With AVX-512, these pairs give single lengths fewer stages along the columns, and longer rows. */
 const WIDE_PAIRS_BY_LENGTH: Readonly<Record<number, typeof RADIX_PAIRS>> = {
+	[336 * 1024]: [[3, 7]],
+	[840 * 1024]: [[6, 35]],
 	[1120 * 1024]: [[10, 7]],
+	[1344 * 1024]: [[4, 21]],
 	[1440 * 1024]: [[10, 9]],
+	[1680 * 1024]: [[7, 15]],
+	[2400 * 1024]: [[6, 25]],
+	[3360 * 1024]: [[6, 35]],
 };
 
 const MIN_GROUP_COLUMNS = 4;
@@ -171,12 +177,9 @@ const SHORTEST_OF_ODD_PARTS = [
 	45 * 2 ** 11,
 	63 * 2 ** 16,
 	65 * 2 ** 17,
-	75 * 2 ** 16,
-	105 * 2 ** 16,
+	75 * 2 ** 15,
+	105 * 2 ** 13,
 ];
-
-/** This length is faster than the next longer one, although its half and its double are not. */
-const SINGLE_LENGTH = 840 * 1024;
 
 /**
  * All transform lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of
@@ -185,6 +188,4 @@ const SINGLE_LENGTH = 840 * 1024;
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
-})
-	.concat(SINGLE_LENGTH)
-	.toSorted((a, b) => a - b);
+}).toSorted((a, b) => a - b);

@@ -1,5 +1,6 @@
 // The default shapes follow the processor's caches, and the tuner can reach those for other caches.
 import { expect, it } from "vitest";
+import { COPRIME_STAGES } from "../../../src/engine/kernel/points.ts";
 import { VARIANTS } from "../../../src/engine/kernel/variants.ts";
 import { candidateShapes, defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { LENGTHS, type Shape } from "../../../src/engine/transform/shape.ts";
@@ -11,18 +12,16 @@ const groupBytes = ({ length, groups }: Shape) => (8 * length) / groups;
 const lengthsIn = (above: number, to: number) => LENGTHS.filter((length) => length > above && length <= to);
 
 it.for([
-	[320, { points: 5, rowStages: 4, groupColumns: 32 }],
-	[512, { points: 8, rowStages: 4, groupColumns: 32 }],
-	[768, { points: 3, rowStages: 5, groupColumns: 128 }],
-] as const)("%iK words get the shape that was measured as the fastest on Skylake", ([kibiwords, shape]) => {
+	[320, { points: 5, rowStages: 4 }],
+	[512, { points: 8, rowStages: 4 }],
+	[768, { points: 3, rowStages: 5 }],
+] as const)("%iK words get the stages that were measured as the fastest on Skylake", ([kibiwords, shape]) => {
 	expect(defaultShape(kibiwords * K, "native-512", 1, false, SKYLAKE)).toMatchObject(shape);
 });
 
 it.for([
 	[20, { points: 5, rowStages: 2, groups: 1 }],
-	[1120, { points: 10, rowStages: 5, groupColumns: 64 }],
-	[1440, { points: 10, rowStages: 5, groupColumns: 64 }],
-	[1792, { points: 7, rowStages: 5, groupColumns: 32 }],
+	[1792, { points: 7, rowStages: 5, groupColumns: 16 }],
 ] as const)(
 	"for %iK words, the tuner tries the shape that was measured as the fastest on Zen 5",
 	([kibiwords, shape]) => {
@@ -30,10 +29,18 @@ it.for([
 	},
 );
 
-it.for([MIB / 2, MIB, 2 * MIB])("with AVX-512, a group fits an L2 cache of %i bytes", (l2Bytes) => {
+it.for([336, 400, 640, 672, 720, 800, 1120, 1440, 1680, 2400])(
+	"with AVX-512, %iK words get long rows, and one odd stage along the columns",
+	(kibiwords) => {
+		const { rowStages, columnStages, oddRadix } = defaultShape(kibiwords * K, "native-512", 1, false, ZEN_5);
+		expect([rowStages, columnStages, COPRIME_STAGES.get(oddRadix)?.length]).toEqual([5, 0, 1]);
+	},
+);
+
+it.for([MIB / 2, MIB, 2 * MIB])("with AVX-512, a group and the next one fit an L2 cache of %i bytes", (l2Bytes) => {
 	for (const length of lengthsIn(l2Bytes / 4, 1536 * K)) {
 		const shape = defaultShape(length, "native-512", 1, false, { ...SKYLAKE, l2Bytes });
-		expect(groupBytes(shape), `${length} words`).toBeLessThan(l2Bytes);
+		expect(2 * groupBytes(shape), `${length} words`).toBeLessThan(l2Bytes);
 	}
 });
 
