@@ -6,15 +6,14 @@
 // If that is not enough, its proof's power is lowered by one, which needs only every second residue.
 import { hash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
-import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { readIfPresent, removeAtomically } from "../../platform/atomic-file.ts";
-import { sync } from "../../platform/fsync.ts";
+import { readIfPresent, removeAtomically, writerPidOf } from "../../platform/atomic-file.ts";
+import { sync, syncFolder } from "../../platform/fsync.ts";
 import { attempt } from "../../common/attempt.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { ensureFolder, open, rm, rmSync, writeFile } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, rename, rm, rmSync, writeFile } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 import { allowedPower, proofPoints } from "../proof-points.ts";
 import { upgradeResidues } from "../saves/upgrade.ts";
@@ -128,6 +127,7 @@ export class ResidueStore {
 		};
 
 		// Ignore sync errors: the file stays in #unsynced, so the next flush() retries it.
+		if (this.#unsynced.size > 0) await explainIfRefused(syncFolder(this.folder));
 		await Promise.all([...this.#unsynced].map((iteration) => explainIfRefused(syncFile(iteration))));
 	}
 
@@ -173,7 +173,7 @@ export class ResidueStore {
 		);
 	}
 
-	/** Sets the proof power, and deletes the residues that a proof of that power does not need. */
+	/** Sets the proof power, and deletes the residues that such a proof does not need, and half-written ones. */
 	#setPower(power: number): void {
 		const { exponent, folder } = this.#options;
 		this.#power = power;
@@ -187,9 +187,8 @@ export class ResidueStore {
 		}
 
 		for (const name of attempt(() => readdirSync(folder), [])) {
-			if (name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10))) {
-				attempt(() => rmSync(join(folder, name)), undefined);
-			}
+			const isNeedless = name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10));
+			if (isNeedless || writerPidOf(name) !== undefined) attempt(() => rmSync(join(folder, name)), undefined);
 		}
 	}
 
@@ -197,18 +196,18 @@ export class ResidueStore {
 		const { folder, exponent, keepsPower, onWarning } = this.#options;
 		for (const [iteration, content] of this.#pending) {
 			const path = this.#path(iteration);
+			const temporary = `${path}.${process.pid}.tmp`;
 			try {
+				// A write in place could change another node's file: through a hard link from adoptTest(), or if this
+				// process is suspended and loses the folder. Syncing is left to flush().
 				ensureFolder(folder);
-				// Unlink a hard link first: after adoptTest(), overwriting it would change another node's file.
-				const old = await stat(path).catch(() => undefined);
-				if (old !== undefined && old.nlink > 1) await rm(path);
-				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
-				await writeFile(path, content);
+				await writeFile(temporary, content);
+				await rename(temporary, path);
 			} catch (error) {
 				if (!isSystemError(error)) throw error;
 
-				// Removes the incomplete file, which would waste space.
-				await rm(path, { force: true }).catch(() => {});
+				// The incomplete file would waste space, and one from before a rollback may be wrong.
+				await Promise.allSettled([temporary, path].map((each) => rm(each, { force: true })));
 				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
 				const waits = keepsPower === true && !isOutage(error, folder);
 				const remedy = waits
