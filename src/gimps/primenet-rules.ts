@@ -292,3 +292,14 @@ export function warningAboutPreference(preference: string): string | undefined {
 	if (!Object.hasOwn(PRP_INSTEAD, preference)) return undefined;
 	return `--workpref ${preference} fetches first-time Lucas-Lehmer tests, which earn no credit and have no proof: use --workpref ${PRP_INSTEAD[preference]} for PRP tests of the same numbers`;
 }
+
+/** Whether the server refused a result only because it has it, for example after its first answer was lost. */
+export function isDuplicate(refusal: string): boolean {
+	return /^PrimeNet error 40:.*\balready (sent|reported)\b/i.test(refusal);
+}
+
+/**
+ * The lowest exponent that an export uploads unless --from says otherwise. GIMPS settled all smaller ones decades ago,
+ * and a demonstration produces thousands of results for them.
+ */
+export const MIN_USEFUL_EXPONENT = 1_000_000;

@@ -1,5 +1,6 @@
 // A fake of PrimeNet, GIMPS's server, for AutoPrimeNet to talk to on this machine. It hands out the
-// given work, and records all requests.
+// given work, and records all requests. As the sources of its clients say, it answers a repeated result with error 40,
+// a proof whose result it lacks with 401, and a repeated proof with 409.
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -28,6 +29,42 @@ socket.getaddrinfo = look_up_here
 runpy.run_path(${JSON.stringify(file)}, run_name="__main__")
 `;
 
+/** A stand-in for AutoPrimeNet's uploads, with the same requests, lists and error messages. */
+export const uploaderScript = (url: string): string => `
+import glob, hashlib, json, logging, os, sys
+from urllib.parse import urlencode
+from urllib.request import ProxyHandler, build_opener
+def ask(path, data=None, **fields):
+    try: return build_opener(ProxyHandler({})).open("${url}" + path + "/?" + urlencode(fields), data).read().decode()
+    except OSError: return ""
+os.chdir(sys.argv[sys.argv.index("--workdir") + 1])
+if "--timeout" not in sys.argv: sys.stdin.read()
+with open("results_sent.txt", "a") as sent:
+    for line in [each for each in open("results.json.txt") if each not in open("results_sent.txt").readlines()]:
+        result = json.loads(line)
+        text = ask("v5server", t="ar", n=result["exponent"], r=result["worktype"], rd=result.get("res64"), m=line)
+        answer = dict(row.partition("=")[::2] for row in text.splitlines())
+        if answer.get("pnErrorResult", "0") != "0":
+            logging.error("PrimeNet error %s: Refused", answer["pnErrorResult"])
+            logging.error(answer["pnErrorDetail"])
+        if answer: sent.write(line)
+for path in filter(os.path.isfile, sorted(glob.glob("proof/*.proof"))):
+    data = open(path, "rb").read()
+    md5, exponent = hashlib.md5(data).hexdigest(), os.path.basename(path).split("-")[0]
+    answer = json.loads(ask("proof_upload", Exponent=exponent, FileMD5=md5, FileSize=len(data)) or "{}")
+    if "need" in answer:
+        answer = json.loads(ask("proof_upload", b"\\r\\n\\r\\n" + data, FileMD5=md5, DataOffset=0, DataSize=len(data)) or "{}")
+    status = answer.get("error_status")
+    if status:
+        logging.error("Proof %r already uploaded" if status == 409 else "Unexpected error during %r upload", path)
+        logging.error("%s", answer)
+    if "FileUploaded" in answer or status == 409: os.remove(path)
+`;
+
+/** An error number with which to answer, or the loss of the request ("lost") or of its answer. */
+export type Fault = number | "lost" | "answer lost" | undefined;
+type Call = Readonly<Record<string, string>>;
+
 export type Fields = Readonly<Record<string, string | number>>;
 
 export interface FakeServer {
@@ -40,6 +77,8 @@ export interface FakeServer {
 	readonly calls: readonly Record<string, string>[];
 	/** The largest number of assignments that were handed out and still open at the same time. */
 	readonly mostHeld: number;
+	/** The exponents of the accepted results. */
+	readonly exponents: ReadonlySet<number>;
 	/** Uploaded proofs by their MD5. */
 	readonly proofs: ReadonlyMap<string, Buffer>;
 	close(): Promise<void>;
@@ -51,11 +90,9 @@ export interface FakeServerOptions {
 	readonly certificates: Fields[];
 	/** Returns the start value of the certificate with this id. */
 	readonly startValue: (id: string) => Buffer;
-	/**
-	 * The error number with which to answer a request, or "lost" to close the connection without an
-	 * answer.
-	 */
-	readonly fault?: (call: Readonly<Record<string, string>>) => number | "lost" | undefined;
+	readonly fault?: (call: Call) => Fault;
+	/** The same for the offer of a proof, which has the parameter Exponent, and for its data. */
+	readonly proofFault?: (call: Call) => Fault;
 }
 
 export async function startFakeServer({
@@ -63,9 +100,12 @@ export async function startFakeServer({
 	certificates,
 	startValue,
 	fault = () => undefined,
+	proofFault = () => undefined,
 }: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
 	const proofs = new Map<string, Buffer>();
+	const results = new Set<string>();
+	const exponents = new Set<number>();
 	const held = new Set<unknown>();
 	let mostHeld = 0;
 	const uploads = new Map<string, Buffer>();
@@ -80,9 +120,34 @@ export async function startFakeServer({
 				return (call["cert"] === undefined ? work : certificates).shift() ?? 40;
 			case "ra":
 				return { k: createHash("md5").update(JSON.stringify(call)).digest("hex").toUpperCase() };
+			case "ar": {
+				const result = ["n", "r", "rd", "f", "sc", "sf", "B1", "s3", "nkf"].map((name) => call[name]).join();
+				if (results.has(result)) return 40;
+
+				results.add(result);
+				exponents.add(Number(call["n"]));
+				return {};
+			}
 			default:
 				return {};
 		}
+	};
+	const answerOffer = ({ Exponent, FileMD5 = "", FileSize }: Call, host = ""): object => {
+		if (!exponents.has(Number(Exponent))) return { error_status: 401 };
+		if (proofs.has(FileMD5)) return { error_status: 409 };
+
+		uploads.set(FileMD5, Buffer.alloc(Number(FileSize)));
+		return { URLToUse: `http://${host}/proof_upload/`, need: { 0: Number(FileSize) - 1 } };
+	};
+	const answerData = ({ FileMD5 = "", DataOffset, DataSize }: Call, body: Buffer): object => {
+		// The form has one part, whose content begins after its headers.
+		const start = body.indexOf("\r\n\r\n") + 4;
+		const file = uploads.get(FileMD5) ?? Buffer.alloc(0);
+		body.copy(file, Number(DataOffset), start, start + Number(DataSize));
+		if (createHash("md5").update(file).digest("hex") !== FileMD5) return { error_status: 400 };
+
+		proofs.set(FileMD5, file);
+		return { FileUploaded: true };
 	};
 	const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
 		const url = new URL(request.url ?? "", "http://here");
@@ -97,23 +162,17 @@ export async function startFakeServer({
 			return;
 		}
 
-		if (url.pathname === "/proof_upload/" && request.method === "GET") {
-			uploads.set(call["FileMD5"] ?? "", Buffer.alloc(Number(call["FileSize"])));
-			const need = { 0: Number(call["FileSize"]) - 1 };
-			response.end(JSON.stringify({ URLToUse: `http://${request.headers.host}/proof_upload/`, need }));
-			return;
-		}
-
 		if (url.pathname === "/proof_upload/") {
-			const [name, size] = [call["FileMD5"] ?? "", Number(call["DataSize"])];
-			// The form has one part, whose content begins after its headers.
-			const start = body.indexOf("\r\n\r\n") + 4;
-			const file = uploads.get(name) ?? Buffer.alloc(0);
-			body.copy(file, Number(call["DataOffset"]), start, start + size);
-
-			const isComplete = createHash("md5").update(file).digest("hex") === name;
-			if (isComplete) proofs.set(name, file);
-			response.end(JSON.stringify(isComplete ? { FileUploaded: true } : { error_status: 400 }));
+			const injected = proofFault(call);
+			if (typeof injected === "number") {
+				response.end(JSON.stringify({ error_status: injected }));
+			} else if (injected === "lost") {
+				request.socket.destroy();
+			} else {
+				const reply = request.method === "GET" ? answerOffer(call, request.headers.host) : answerData(call, body);
+				if (injected === "answer lost") request.socket.destroy();
+				else response.end(JSON.stringify(reply));
+			}
 			return;
 		}
 
@@ -130,16 +189,23 @@ export async function startFakeServer({
 			return;
 		}
 
-		const reply = injected ?? answer(call);
+		const reply = typeof injected === "number" ? injected : answer(call);
 		const [code, fields] = typeof reply === "number" ? [reply, {}] : [0, reply];
 		if (call["t"] === "ga" && typeof reply !== "number") mostHeld = Math.max(mostHeld, held.add(reply["k"]).size);
 
 		const closes = call["t"] === "au" || (call["t"] === "ar" && call["d"] === "1");
 		if ((code === 0 && closes) || code === 43 || code === 47) held.delete(call["k"]);
 
+		if (injected === "answer lost") {
+			request.socket.destroy();
+			return;
+		}
+
+		const isRepeated = call["t"] === "ar" && injected === undefined;
+		const refusal = isRepeated ? "This computer has already sent in this result" : "as it was asked for";
 		const lines = [
 			`pnErrorResult=${code}`,
-			`pnErrorDetail=${code > 0 ? "as it was asked for" : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,
+			`pnErrorDetail=${code > 0 ? refusal : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,
 		];
 
 		response.setHeader("content-type", "text/plain; charset=utf-8");
@@ -155,6 +221,7 @@ export async function startFakeServer({
 	return {
 		url: `http://127.0.0.1:${port}/`,
 		calls,
+		exponents,
 		proofs,
 		get mostHeld() {
 			return mostHeld;

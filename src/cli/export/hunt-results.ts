@@ -5,7 +5,7 @@ import { readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { findOccupants, isRunning } from "../../control/occupants.ts";
-import { identityOfRecord } from "../../gimps/export-folder.ts";
+import { identityOfRecord } from "../../gimps/result-identity.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { largestFirst } from "../../storage/merged-reader.ts";
 import { StorageError } from "../../storage/types.ts";

@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { identityOfLine } from "../../../src/gimps/export-folder.ts";
+import { identityOfLine } from "../../../src/gimps/result-identity.ts";
 import { ListParser } from "../../../src/gimps/known/list-parser.ts";
 import { type GimpsResult, resultSentence } from "../../../src/gimps/result.ts";
 import vectors from "../../engine/vectors/cofactors.json" with { type: "json" };
