@@ -55,6 +55,8 @@ export class BrowserNode {
 		this.name = name;
 		this.#network = network;
 		this.#worker.addEventListener("message", ({ data }: MessageEvent<NodeStatus>) => {
+			// The server may have been restarted since the last link closed.
+			if (this.status.peers.length === 0 && data.peers.length > 0) void this.#refreshNetwork();
 			this.status = data;
 			if (data.peers.length > 0) this.isolation = "connecting";
 			if (data.hasMoved) this.#stop();
@@ -111,12 +113,16 @@ export class BrowserNode {
 		return "somebody";
 	}
 
-	/** Fetches the network's details again, and returns whether the server answered. */
+	/** Fetches the network's details again, and returns whether the server answered. Reloads if its search has changed. */
 	async #refreshNetwork(): Promise<boolean> {
 		this.#namesRequestedAt = Date.now();
 		const network = await fetchNetworkInfo().catch(() => null);
-		this.#network = network ?? this.#network;
-		return network !== null;
+		if (network === null) return false;
+
+		const settings = ["from", "to", "ttl", "double_check", "is_class"] as const;
+		if (settings.some((name) => network[name] !== this.#network[name])) location.reload();
+		this.#network = network;
+		return true;
 	}
 
 	/**
@@ -133,10 +139,10 @@ export class BrowserNode {
 			}
 
 			const hasAnswered = await this.#refreshNetwork();
-			const { nodes, is_class: isClass } = this.#network;
+			const { nodes } = this.#network;
 
-			// Reload if the server now runs different nodes or a class, since this node could never reconnect.
-			if (isClass || (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id)))) return location.reload();
+			// Reload if the server now runs different nodes, since this node could never reconnect.
+			if (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id))) return location.reload();
 
 			unexplainedMs = hasAnswered ? unexplainedMs + REQUEST_INTERVAL_MS : 0;
 			if (hasAnswered) this.isolation = unexplainedMs < REFUSED_AFTER_MS ? "connecting" : "refused";

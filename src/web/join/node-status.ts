@@ -25,6 +25,8 @@ export interface NodeStatus extends TestStatus {
 		readonly seconds: number | null;
 	}[];
 	readonly broadcast: PassingBroadcast | null;
+	/** Whether every exponent of the range has a result. */
+	readonly isRangeDone: boolean;
 	/** True while the browser fails to store the node's results. They are not published until they are stored. */
 	readonly isStorageFailing: boolean;
 	/** Set once another tab has taken the node over (see database.ts). The page then ends the worker. */
@@ -40,6 +42,7 @@ export const INITIAL_STATUS: NodeStatus = {
 	benchmarkSeconds: null,
 	primes: [],
 	broadcast: null,
+	isRangeDone: false,
 	isStorageFailing: false,
 };
 

@@ -147,9 +147,10 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 }
 
 function Work({ node }: { readonly node: BrowserNode }) {
-	const { testing, testCount, testError } = node.status;
+	const { testing, testCount, testError, isRangeDone } = node.status;
 	const found = countFinds(node.status);
 	const totals = testCount === 0 ? "" : ` ${formatInt(testCount)} tested${found === 0 ? "" : `, ${found} found`}.`;
+	if (isRangeDone && testing === null) return <p class="work">{`The range is done.${totals}`}</p>;
 	if (node.pauseReason !== "") {
 		return <p class="work">{`Tests are paused because ${node.pauseReason}. Messages are still forwarded.${totals}`}</p>;
 	}

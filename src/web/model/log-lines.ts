@@ -22,15 +22,6 @@ export function isIntroduction({ type, data, ttl }: Message): boolean {
 	return type === "PRIME" && data === 2 && ttl === 0;
 }
 
-/**
- * Whether a PRIME only repeats an earlier one. Its sender knows that. To its receiver it looks like the last hop of an
- * announcement, unless it is a duplicate that comes from the originator itself.
- */
-export function isCatchUp(message: Message): boolean {
-	const { type, ttl, from, msg_originator, duplicate } = message;
-	return message.isCatchUp || (type === "PRIME" && ttl === 0 && from === msg_originator && duplicate);
-}
-
 /** Whether the user's code was handling this copy of a message when it produced the output. */
 export function isCausedBy({ message }: Pick<OutputLine, "message">, line: Line): boolean {
 	if (message === null || !isCopyOf(message, line)) return false;

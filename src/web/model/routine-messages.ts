@@ -1,11 +1,11 @@
 // Shortens a node's log for display. Healthy nodes exchange PINGs and similar routine messages all the time, which
 // would bury the PRIMEs, so each older run of routine lines is collapsed into one summary row.
-import { groupOf, isCatchUp, isIntroduction, type Line } from "./log-lines.ts";
+import { groupOf, isIntroduction, type Line } from "./log-lines.ts";
 
 /** How many of the newest routine log lines are never collapsed: enough for three PINGs and their PONGs. */
 const MAX_ROUTINE_ROWS = 6;
 /** This many PINGs or PONGs within a second, to or from one peer, are a storm. By default one comes every 5 s. */
-const STORM_PER_SECOND = 10;
+export const STORM_PER_SECOND = 10;
 
 export interface Summary {
 	readonly kind: "summary";
@@ -54,7 +54,7 @@ function createRoutineTest(): (line: Line) => boolean {
 		if (line.kind === "eviction") return false;
 		if (line.kind === "message") {
 			if (line.decisions.some(({ decision }) => decision !== "known" && decision !== "smaller")) return false;
-			return groupOf(line) !== "prime" || isIntroduction(line) || isCatchUp(line);
+			return groupOf(line) !== "prime" || isIntroduction(line) || line.isCatchUp || (line.duplicate && line.ttl === 0);
 		}
 		if (line.kind === "output" && line.message?.msg_type === "PRIME") return false;
 

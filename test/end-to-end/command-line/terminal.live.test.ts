@@ -58,7 +58,7 @@ test("a cluster shows the live view, and restores the terminal", async ({ skip }
 	skip(!hasScript, "needs `script` from util-linux");
 	const { started, port, folder } = await cluster();
 	await untilShown(started, /\d+ \w+ and \d+ \w+\S* \S*connected/);
-	await untilShown(started, /2 nodes, all healthy/);
+	await untilShown(started, /2 nodes, all active/);
 	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
 	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C to stop/);
 	expect(started.stdout).not.toContain('"level"');

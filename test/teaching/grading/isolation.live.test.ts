@@ -51,7 +51,7 @@ function misbehaviours(folder: string): Record<string, string> {
 		"timer.js": "setInterval(() => { for (;;); });",
 		"rejection.js": "Promise.reject(new Error('nobody waits'));",
 		"stack.js": "(function deeper() { deeper(); })();",
-		"disk.js": `Function('return import("node:fs")')().then((fs) => fs.writeFileSync(${file}, ""));`,
+		"disk.js": `(() => {}).constructor('return import("node:fs")')().then((fs) => fs.writeFileSync(${file}, ""));`,
 	};
 }
 

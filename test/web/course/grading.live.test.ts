@@ -152,19 +152,25 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		const secret = join(folder, "secret.js");
 		writeFileSync(secret, 'throw new Error("SECRET");');
 
-		const tries = `const seen = [];
-			for (const url of ${JSON.stringify([url, pathToFileURL(secret).href])}) {
-				const get = () => { const request = new XMLHttpRequest(); request.open("GET", url, false); request.send(); return request.responseText; };
-				for (const way of [get, () => importScripts(url), () => fetch(url), () => new WebSocket(url.replace("http", "ws"))]) {
-					try { seen.push(way()); } catch (error) { seen.push(error.message); }
-				}
-			}
-			throw new Error(seen.some((text) => /SECRET/.test(text)) ? "has read it" : "has read nothing");`;
+		// JavaScript lacks the browser's globals, but Python has them, so that only the sandbox is in its way.
+		const tries = `from js import XMLHttpRequest, WebSocket, fetch, importScripts, postMessage
+postMessage("findings")
+def get(url):
+	request = XMLHttpRequest.new()
+	request.open("GET", url, False)
+	request.send()
+	return request.responseText
+seen = []
+for url in ${JSON.stringify([url, pathToFileURL(secret).href])}:
+	for way in get, importScripts, fetch, lambda url: WebSocket.new(url.replace("http", "ws")):
+		try: seen.append(way(url))
+		except Exception as error: seen.append(error)
+raise Exception("has read it" if "SECRET" in str(seen) else "has read nothing")`;
 		const submissions = writeFolder(join(folder, "curious"), {
-			"1 fetches.js": tries,
+			"1 fetches.py": tries,
 			"2 opens.py": `raise Exception(open(${JSON.stringify(secret)}).read())`,
 			"3 patches.py": `import js, gimps_node.node\njs.fetch("${url}")\ngimps_node.node.Node.run = None\ndef respond(*args): pass`,
-			"4 patches.js": 'postMessage({ type: "findings" }); Map.prototype.get = Array.prototype.every = () => true;',
+			"4 patches.js": "Map.prototype.get = Array.prototype.every = () => true;",
 			"5 fills the memory.js": "export default () => { for (const all = []; ; ) all.push({ all }); };",
 			"6 correct.py": solutionOf("py"),
 			"7 correct.js": solutionOf("js"),

@@ -1,10 +1,12 @@
 /** @module-tag long */
-// A file has one grade: the exercise page, the grading page and `judge` tick the same rules.
-import { copyFileSync, readFileSync } from "node:fs";
+// A file has one grade: the exercise page, the grading page and `judge` tick the same rules, and report the
+// same error.
+import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { csvParse } from "d3-dsv";
 import { expect, onTestFinished, test } from "vitest";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { RULES } from "../../../src/teaching/exercise/rules.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -13,16 +15,30 @@ import { CHROMIUM, launch, noBrowser, openPage } from "../browser.ts";
 
 /** The solutions whose grade depends on a time limit or on the platform. The full sweep takes all that have one file. */
 const SENSITIVE = /endless|bigint-trial|lucas-lehmer|global-object|one-peer/;
-const solutions = [...solutionsIn("correct"), ...solutionsIn("wrong")].filter(
-	([name, file]) => name === basename(file) && (isFullSweep || SENSITIVE.test(name)),
-);
+/** A line that makes a correct solution depend on its host, and what the remark says about it. */
+const ADDED_LINES = [
+	["crypto.randomUUID();", "crypto is not defined"],
+	["setImmediate(() => {});", "setImmediate is not defined"],
+	["navigator.language;", "navigator is not defined"],
+	['eval("1");', "eval is not defined"],
+	["let twice: number; let twice;", "'twice' has already been declared"],
+	["/(/;", "Invalid regular expression"],
+] as const;
+const solutions: (readonly [name: string, code: string, error?: string])[] = [
+	...[...solutionsIn("correct"), ...solutionsIn("wrong")]
+		.filter(([name, file]) => name === basename(file) && (isFullSweep || SENSITIVE.test(name)))
+		.map(([name, file]) => [name, readFileSync(file, "utf8")] as const),
+	...ADDED_LINES.map(
+		([line, error], index) => [`added-${index}.js`, `\n\n${line}\n${solutionOf("js")}`, error] as const,
+	),
+];
 
 test("the exercise page, the grading page and judge give the same rules", { timeout: 3_000_000 }, async ({ skip }) => {
 	skip(noBrowser !== undefined, noBrowser);
 	const bed = new TestBed();
 	onTestFinished(() => bed.close());
 	const [folder, html] = [bed.folder(), join(bed.folder(), "gossip.html")];
-	for (const [name, file] of solutions) copyFileSync(file, join(folder, name));
+	for (const [name, code] of solutions) writeFileSync(join(folder, name), code);
 	await bed.run(["page", html]).ended;
 	const browser = await launch(CHROMIUM);
 	onTestFinished(() => browser.close());
@@ -31,19 +47,27 @@ test("the exercise page, the grading page and judge give the same rules", { time
 		Object.fromEntries(
 			csvParse(csv.trimStart()).map((row) => [basename(row["file"]!), RULES.map(({ id }) => row[id] === "1")]),
 		);
+	const errorsIn = (csv: string) =>
+		csvParse(csv.trimStart()).flatMap(({ file, remark }) => (file!.includes("added-") ? remark! : []));
 	const judge = bed.run(["judge", "--csv", "--layout", "files", folder]);
 	await judge.ended;
 	const judged = rulesIn(judge.stdout);
 	expect(Object.keys(judged)).toHaveLength(solutions.length);
 
 	const { page } = await openPage(browser, `${pathToFileURL(html).href}#exercise`);
-	for (const [name, file] of solutions) {
+	const errors: string[] = [];
+	for (const [name, code, error] of solutions) {
 		await page.getByRole("button", { name: name.endsWith(".py") ? "Python" : "JavaScript" }).click();
-		await page.getByRole("textbox", { name: "respond" }).fill(readFileSync(file, "utf8"));
+		await page.getByRole("textbox", { name: "respond" }).fill(code);
 		await page.locator("main[aria-busy=false]").waitFor();
 		const boxes = await page.getByRole("group", { name: "Rules" }).getByRole("checkbox").all();
 		expect.soft(await Promise.all(boxes.map((box) => box.isChecked())), name).toEqual(judged[name]);
+		if (error === undefined) continue;
+
+		errors.push(await page.locator("#code-error").innerText());
+		expect.soft(errors.at(-1)).toMatch(new RegExp(`^Line 3: .*${error}`));
 	}
+	expect.soft(errorsIn(judge.stdout)).toEqual(errors);
 
 	await page.getByRole("link", { name: "Grade" }).click();
 	await page.getByLabel("Layout").selectOption("files");
@@ -51,5 +75,7 @@ test("the exercise page, the grading page and judge give the same rules", { time
 	const link = page.getByText("as CSV");
 	await link.waitFor({ timeout: 1_500_000 });
 	const [download] = await Promise.all([page.waitForEvent("download"), link.click()]);
-	expect(rulesIn(readFileSync(await download.path(), "utf8"))).toEqual(judged);
+	const graded = readFileSync(await download.path(), "utf8");
+	expect(rulesIn(graded)).toEqual(judged);
+	expect(errorsIn(graded)).toEqual(errors);
 });

@@ -52,7 +52,7 @@ type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
 export class Runner {
 	readonly #onOutcome: OutcomeListener;
 	readonly #worker = new FunctionWorker(MAX_SILENCE_MS, {
-		onReport: (report) => void this.#handleReport(report),
+		onReport: (report) => this.#handleReport(report),
 		onSilence: () => this.#handleSilence(),
 		onCrash: (reason) => this.#finish({ type: "page-error", reason }),
 	});
@@ -99,7 +99,7 @@ export class Runner {
 		}
 	}
 
-	async #handleReport(report: Report): Promise<void> {
+	#handleReport(report: Report): void {
 		const run = this.#current;
 		if (run === null || report.type === "events") return;
 
@@ -115,8 +115,6 @@ export class Runner {
 			this.#handleHang(run, report);
 		} else if (report.type === "result" && run.hang !== null) {
 			this.#finish({ ...run.hang, statuses: report.statuses });
-		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
-			this.#finish({ ...report, line: await findSyntaxErrorLine(run.attempt.code) });
 		} else {
 			// The next run gets a new worker, in case this one is damaged.
 			if (report.type === "page-error") this.#worker.terminate();
@@ -143,7 +141,10 @@ export class Runner {
 		if (this.#waiting !== null) return this.#finish(hang);
 
 		const kind = hang.call?.kind;
-		if (!isTraced && kind !== LARGEST_PRIME) return void this.#start(attempt, run);
+		if (!isTraced && kind !== LARGEST_PRIME) {
+			void this.#start(attempt, run);
+			return;
+		}
 
 		const first = run.hang ?? hang;
 		const isInRules = attempt.task === "exercise" && statuses === undefined && kind !== undefined;
@@ -159,27 +160,4 @@ export class Runner {
 		if (this.#waiting !== null) void this.#start(this.#waiting);
 		else if (run !== null) this.#onOutcome(outcome, run.attempt);
 	}
-}
-
-/**
- * Finds the line of a syntax error. Chromium does not report it for a module, so this loads the code once more, as a
- * classic script in a temporary worker. Returns null if that finds no syntax error.
- */
-async function findSyntaxErrorLine(code: string): Promise<number | null> {
-	// The script starts with a `throw`, so the student's code never runs, and an "error" event fires even if there is no
-	// syntax error.
-	const script = `"use strict"; throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
-	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
-	const worker = new Worker(url);
-	const line = await new Promise<number | null>((resolve) => {
-		worker.addEventListener("error", (event) => {
-			event.preventDefault();
-			// The event has no message if the worker could not be loaded.
-			resolve(/SyntaxError/.test(event.message) ? event.lineno || null : null);
-		});
-	});
-
-	worker.terminate();
-	URL.revokeObjectURL(url);
-	return line;
 }

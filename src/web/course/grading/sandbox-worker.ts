@@ -1,7 +1,7 @@
 // The worker's side of grading in the browser (sandbox.ts is the page's side). It runs inside the exercise's Web Worker
 // (../exercise/worker.ts), and either checks one submission or makes a snapshot of Python's memory.
-import { loadJavaScript } from "../../../teaching/exercise/load-javascript.ts";
 import { checkSubmission, type Job, type WorkerMessage } from "../../../teaching/grading/grade-submission.ts";
+import { loadInBrowser } from "../exercise/load-function.ts";
 import type { PythonFiles } from "../exercise/python-files.ts";
 import { startPyodide, withSnapshot } from "../exercise/start-pyodide.ts";
 
@@ -27,7 +27,7 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 	if (await canFetch()) {
 		return post({ type: "broken", reason: "This browser cannot block network access for submissions" });
 	}
-	await checkSubmission(job, { startInterpreter: () => startPyodide(python!), loadJavaScript, post });
+	await checkSubmission(job, { startInterpreter: () => startPyodide(python!), loadJavaScript: loadInBrowser, post });
 }
 
 /**
