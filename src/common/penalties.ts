@@ -1,5 +1,5 @@
 // Protocol violations and their penalties. A bad message costs the peer that sent it penalty points
-// (protocol/links/links.ts). A key that signs a false statement is no longer trusted
+// (protocol/links/penalties.ts). A key that signs a false statement is no longer trusted
 // (search/shared/checks/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work and never
 // doing it, has no penalty: the message is dropped, or the reservation expires.
 

@@ -163,7 +163,7 @@ export class Crowd {
 		});
 	}
 
-	/** Opens a link, and updates the address books as src/protocol/links/links.ts does. */
+	/** Opens a link, and updates the address books as src/protocol/links/handshake.ts does. */
 	#link(dialler: Member, other: Member): void {
 		const { now } = this.clock;
 		// Both may have dialled at the same time. Then one of the two links is closed.

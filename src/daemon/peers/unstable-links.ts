@@ -3,11 +3,11 @@
 import { CLOSED_BY_PEER } from "../../common/connection.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { MAX_PEERS } from "../../protocol/base/limits.ts";
+import { meaningOfClose } from "../../protocol/links/close-reasons.ts";
 
 /** A peer's count of broken connections is reset once the peer has stayed connected, or disconnected, for this long. */
 const STABLE_MS = 45_000;
-/** Reasons for the end of a link that point to the network: silence, or an error code such as ETIMEDOUT. */
-const FAILURE = /^(stale|E[A-Z]+)$/;
+const ERROR_CODE = /^E[A-Z]+$/;
 const MIN_FAILURES = 2;
 /**
  * How many links in a row the peer must close to count as unstable. This exceeds MIN_FAILURES, because peers also close
@@ -34,7 +34,8 @@ export class UnstableLinks {
 	/** Records that the last link to a peer has closed. */
 	onClosed(now: number, peer: number, reason: string): void {
 		const series = this.#current(now, peer);
-		if (series === undefined || !(FAILURE.test(reason) || CLOSINGS.has(reason))) this.#series.delete(peer);
+		const isBroken = meaningOfClose(reason).kind === "stale" || ERROR_CODE.test(reason) || CLOSINGS.has(reason);
+		if (series === undefined || !isBroken) this.#series.delete(peer);
 		else this.#series.set(peer, { changedAt: now, count: series.count + 1, reason });
 	}
 
@@ -42,7 +43,7 @@ export class UnstableLinks {
 	problemOf(now: number, peer: number): string | undefined {
 		const { count = 0, reason = "" } = this.#current(now, peer) ?? {};
 		if (count < (CLOSINGS.has(reason) ? MIN_CLOSINGS : MIN_FAILURES)) return undefined;
-		const cause = reason === "stale" ? "nothing more arrived" : reason;
+		const cause = meaningOfClose(reason).kind === "stale" ? "nothing more arrived" : reason;
 		return `the last ${count} connections each broke within ${STABLE_MS / 1_000} s (${cause})`;
 	}
 

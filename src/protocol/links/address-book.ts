@@ -1,5 +1,5 @@
-// Tracks where other nodes can be reached, and chooses which to dial. links.ts reports what happens to links
-// (connections), and calls takeDueAddresses() at nextDueAt. This class extracts addresses from links and messages, and
+// Tracks where other nodes can be reached, and chooses which to dial. It is told what happens to links
+// (connections), and dialler.ts calls takeDueAddresses() at nextDueAt. This class extracts addresses from links and messages, and
 // keeps them in two lists that schedule the dials: tcp-addresses.ts, and dht-addresses.ts for nodes found in the
 // distributed hash table (DHT).
 //
@@ -8,7 +8,7 @@
 //
 // After a network partition, the nodes on each side may have enough links and so no reason to reconnect. Therefore, as
 // in serf (https://github.com/hashicorp/serf), a node regularly dials one lost peer (a "probe"), however many links it
-// has. links.ts keeps the new link only if it may reconnect the two sides.
+// has. handshake.ts keeps the new link only if it may reconnect the two sides.
 import {
 	formatAddress,
 	keyOfAddress,

@@ -1,6 +1,6 @@
 // Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each end sends a KEY
 // message with its public key and a random challenge, and answers the other's KEY with a PROOF, a signature over that
-// challenge. The methods return the messages to send, and links.ts sends them. A proof does not show who is entitled to
+// challenge. The methods return the messages to send, and handshake.ts sends them. A proof does not show who is entitled to
 // an id: the first node that proves a key for an id holds the id for as long as that link is open.
 import type { LinkOpened, NodeDependencies } from "../events.ts";
 import type { IdentityPayload, MessageOf } from "../messages/kinds.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { PenaltyScores } from "../../../src/protocol/links/penalty-scores.ts";
+import { PenaltyScores } from "../../../src/protocol/links/penalties.ts";
 import { PENALTY_HALF_LIFE_MS, MAX_OFFENDERS } from "../../../src/protocol/limits.ts";
 
 describe("penalty points", () => {
