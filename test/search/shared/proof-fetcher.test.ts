@@ -186,7 +186,7 @@ it.each([false, true])("requests stay within the link's rate limit; the partner 
 	for (let now = 0, answered = 0; now < seconds * 1_000; now += 250) {
 		fetcher.onTimer(now);
 		for (; answered < requests().length; answered++) {
-			if (isMutual) fetcher.onAsked(now, { link: 0, peer: 0 });
+			if (isMutual) fetcher.sender.onAsked(now, { link: 0, peer: 0 });
 			expect(limit.take(now) && (!isMutual || limit.take(now))).toBe(true);
 			answer(now, true);
 		}
@@ -268,7 +268,7 @@ it("an idle link allows only one burst, and the wait for its rate is not held ag
 	expect(requests()).toHaveLength(1 + 39);
 
 	fetcher.onTimer(61_000);
-	expect(fetcher.timerAt).toBe(Infinity);
+	expect(fetcher.sender.timerAt).toBe(Infinity);
 
 	fetcher.onTimer(71_000);
 	expect(requests().slice(40).join(" ")).toBe("0,39 0,0 0,39");

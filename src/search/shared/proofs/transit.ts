@@ -2,28 +2,28 @@
 // and serves it at the partner's next attempt. It sends no receipt, because it does not keep the file.
 //
 // At most one file is in transit, complete or not, and it is no larger than --proof-disk. It is deleted once it has been
-// sent or has waited for HOLD_MS. Another file may also replace it once its proof is verified. This class chooses the
-// file, and proof-collector.ts downloads it.
+// sent or has waited for HOLD_MS. proof-plan.ts says when another may replace it, and proof-collector.ts downloads it.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
 import type { ProofPiece } from "../../payloads.ts";
 import type { ProofFetcher, SignedProof } from "./proof-fetcher.ts";
 import { MAX_OFFERS, retryDelayMs } from "./proof-offers.ts";
+import type { ProofPlan } from "./proof-plan.ts";
 
 /** How long a file waits to be fetched: as long as the longest pause between two attempts. */
 const HOLD_MS = retryDelayMs(Number.POSITIVE_INFINITY);
 
 export class Transit<Offer extends SignedProof & { readonly retryAt: number }> {
 	readonly #fetcher: ProofFetcher;
-	readonly #isUnchecked: (offer: Offer) => boolean;
+	readonly #plan: ProofPlan;
 	/** The files that partners have asked for, and that this relay lacks, in order of the first request. */
 	readonly #asked = new Set<Offer>();
 	/** The file in transit, and when it is deleted. */
 	#current: { readonly offer: Offer; until: number } | undefined;
 
-	constructor(fetcher: ProofFetcher, isUnchecked: (offer: Offer) => boolean) {
+	constructor(fetcher: ProofFetcher, plan: ProofPlan) {
 		this.#fetcher = fetcher;
-		this.#isUnchecked = isUnchecked;
+		this.#plan = plan;
 	}
 
 	/** Notes a partner's request for a piece of a file that is not stored. */
@@ -46,15 +46,11 @@ export class Transit<Offer extends SignedProof & { readonly retryAt: number }> {
 	takeNext(now: number): Offer | undefined {
 		const fetcher = this.#fetcher;
 		const current = this.#current?.offer;
-		if (current !== undefined && fetcher.has(current.exponent)) return undefined;
-		if (current !== undefined && fetcher.isHeld(current) && this.#isUnchecked(current)) return undefined;
-
 		for (const offer of this.#asked) {
 			if (fetcher.isStored(offer)) this.#asked.delete(offer);
 		}
 
-		const room = fetcher.stored.room.transit ?? 0;
-		const next = [...this.#asked].find((each) => now >= each.retryAt && each.bytes <= room && fetcher.isFree(each));
+		const next = [...this.#asked].find((each) => now >= each.retryAt && this.#plan.mayPassOn(each, current));
 		if (next === undefined) return undefined;
 
 		if (next.hash !== current?.hash) this.#release();
@@ -74,7 +70,7 @@ export class Transit<Offer extends SignedProof & { readonly retryAt: number }> {
 
 	/** Gives up on a file that no partner has delivered, unless its verification still depends on it. */
 	onFailure(offer: Offer): void {
-		if (!this.#isUnchecked(offer)) this.#asked.delete(offer);
+		if (!this.#plan.isUnchecked(offer)) this.#asked.delete(offer);
 	}
 
 	#release(): void {
