@@ -39,7 +39,7 @@ function timeMprime(exponents: readonly number[]): Promise<number> {
 	const settings = { avx2: false, tunes: !lacksBenchmarks(rival) };
 	const command = commandFor(resolve(rival), { name: "", exponents: exponents.slice(0, 1) }, cwd, settings);
 	appendFileSync(join(cwd, "prime.txt"), "ExitWhenOutOfWork=1\n");
-	writeFileSync(join(cwd, "worktodo.txt"), exponents.map((exponent) => `DoubleCheck=${exponent},99,1\n`).join(""));
+	writeFileSync(join(cwd, "worktodo.txt"), exponents.map((exponent) => `PRP=1,2,${exponent},-1,99,0\n`).join(""));
 	return cpuSeconds(command, cwd);
 }
 

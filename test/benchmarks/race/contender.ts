@@ -9,6 +9,11 @@ import type { Work } from "./work.ts";
 
 /** A shared machine's speed drifts within a second. Turns of 500 ms give ten times the error. */
 export const TURN_MS = 30;
+/**
+ * Under this scheduling policy, which any user may choose, a woken program does not displace the race. Otherwise the
+ * race would be held up between its signals and its clock whenever no core is idle.
+ */
+export const WITHOUT_PREEMPTION = ["chrt", "--batch", "0"];
 /** Both programs use slower methods for the first few dozen squarings of a test. */
 const SLOW_ITERATIONS = 60;
 
@@ -23,6 +28,8 @@ export class Contender {
 	endedAt: number | undefined;
 	/** Set if the program died before finishing, which invalidates its times. */
 	failure: string | undefined;
+	/** The transform lengths that mprime has chosen, as it prints them, such as "4480K". */
+	readonly lengths = new Set<string>();
 	readonly #work: Work;
 	readonly #child: ChildProcess;
 	readonly #samplesByWorker: Sample[][];
@@ -33,15 +40,16 @@ export class Contender {
 	readonly #warmWorkers = new Set<number>();
 	readonly #secondsByThread = new Map<string, number>();
 
-	constructor([program, ...args]: readonly string[], work: Work, usesProcessorTime: boolean) {
+	constructor(command: readonly string[], work: Work, usesProcessorTime: boolean) {
 		this.#work = work;
 		this.#usesProcessorTime = usesProcessorTime;
 		this.#samplesByWorker = work.exponents.map(() => []);
+		const [program, ...args] = [...WITHOUT_PREEMPTION, ...command];
 		this.#child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
 		createInterface({ input: this.#child.stdout! }).on("line", (line) => this.#onLine(line));
 		this.#child.on("close", (code, signal) => {
 			if (this.endedAt === undefined && code !== 0) {
-				this.failure = `${program} ended with ${signal ?? `exit code ${code}`}`;
+				this.failure = `${command.join(" ")} ended with ${signal ?? `exit code ${code}`}`;
 			}
 			this.endedAt ??= this.clock();
 		});
@@ -54,15 +62,28 @@ export class Contender {
 		this.#send("SIGSTOP");
 	}
 
-	async takeTurn(): Promise<void> {
+	async takeTurn(ms = TURN_MS): Promise<void> {
 		if (this.endedAt !== undefined) return;
 
-		this.#send("SIGCONT");
 		this.#turnBeganAt = performance.now();
-		await sleep(TURN_MS);
+		this.#send("SIGCONT");
+		await sleep(ms);
 		this.#send("SIGSTOP");
 		this.#secondsOfTurns = this.#wallSeconds();
 		this.#turnBeganAt = undefined;
+	}
+
+	/** Runs without interruption, and returns the seconds for the whole work. Only the reports of this turn count. */
+	async runWhole(ms: number): Promise<number> {
+		const beganAt = this.clock() + TURN_MS / 1_000;
+		await this.takeTurn(ms);
+
+		const rates = this.#samplesByWorker.map((all) => {
+			const samples = all.filter(({ at }) => at > beganAt);
+			if (samples.length < 2) throw new Error("a whole run reported too little progress: choose longer work");
+			return (samples.at(-1)!.done - samples[0]!.done) / (samples.at(-1)!.at - samples[0]!.at);
+		});
+		return 1 / rates.reduce((sum, rate) => sum + rate);
 	}
 
 	kill(): void {
@@ -96,6 +117,9 @@ export class Contender {
 
 	#onLine(line: string): void {
 		if (/stage 2 GCD complete|No work to do/i.test(line)) this.endedAt ??= this.clock();
+		const [, length] = /FFT length (\d+[KM]?)/.exec(line) ?? [];
+		if (length !== undefined) this.lengths.add(length);
+
 		const [, percent] = /([\d.]+)%(?: complete|\])/.exec(line) ?? [];
 		if (percent === undefined || line.includes("stage 2")) return;
 

@@ -5,40 +5,44 @@
 // Each program starts alone. Then all stay alive on the same cores, and take short turns through
 // SIGSTOP and SIGCONT, so that a change of the machine's speed affects all alike.
 //
-//   --only tf,prp,cores,p-1   the kinds of work; cores: several workers, and several threads (workers: only
-//                             the former). Default: all
-//   --only sweep              PRP tests from 340,000 to 60 million, with the geometric mean and the worst case
+//   --only workers,tf,p-1     the kinds of work, and the default. workers: a PRP test on every core; prp: one
+//                             test; cores: like workers, and also one test with a thread on every core
+//   --only sweep              workers from 340,000 to 60 million, with the geometric mean and the worst case
+//   --whole 3                 checks the race: adds the ratio of that many pairs of uninterrupted runs of 10 s
 //   --exponents P,P           replaces the default exponents
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
-//   --contended               runs a program that streams through memory on each other core; leaves out cores
+//   --contended               runs a program that streams through memory on each other core, beside one test
 //   --avx2                    restricts all programs to AVX2 and FMA
 //   --untuned                 default transforms, and no large pages for mprime; RIVAL:untuned for one
-//   --processor-time          for a busy machine; implies --untuned, and leaves out cores
+//   --processor-time          for a busy machine; implies --untuned, and runs one test
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { Contender, TURN_MS } from "./contender.ts";
+import { Contender, TURN_MS, WITHOUT_PREEMPTION } from "./contender.ts";
 import { mean, withInterval } from "./interval.ts";
-import { commandFor, lacksBenchmarks } from "./programs.ts";
+import { commandFor, lacksBenchmarks, untunedLengths } from "./programs.ts";
 import { listWork, type Work } from "./work.ts";
 
 const { values: options, positionals } = parseArgs({
 	allowPositionals: true,
 	options: {
-		only: { type: "string", default: "tf,prp,cores,p-1" },
+		only: { type: "string", default: "workers,tf,p-1" },
 		exponents: { type: "string" },
 		bits: { type: "string" },
 		seconds: { type: "string", default: "5" },
 		rounds: { type: "string", default: "5" },
+		whole: { type: "string", default: "0" },
 		contended: { type: "boolean", default: false },
 		avx2: { type: "boolean", default: false },
 		untuned: { type: "boolean", default: false },
 		"processor-time": { type: "boolean", default: false },
 	},
 });
+const WHOLE_RUN_MS = 10_000;
+
 const isBusy = options["processor-time"];
 // npm runs scripts in the package's folder, and names the user's in INIT_CWD.
 const paths = positionals.map((path) => resolve(process.env["INIT_CWD"] ?? ".", path));
@@ -51,6 +55,7 @@ type Round = number[][];
 const folder = mkdtempSync(join(tmpdir(), "gimps-race-"));
 const contenders: Contender[] = [];
 const neighbours: ChildProcess[] = [];
+const missingLengths = new Set<string>();
 // A stopped program would otherwise stay for good.
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
 process.on("exit", () => {
@@ -72,16 +77,12 @@ async function main(): Promise<void> {
 	}
 
 	const hasAllCores = !isBusy && !options.contended;
-	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || hasAllCores);
+	const chosen = options.only.split(",");
+	const kinds = new Set(chosen.map((kind) => (hasAllCores || !["cores", "workers"].includes(kind) ? kind : "prp")));
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
 	printMachineSpeed();
 	if (options.contended) startNeighbours();
-
-	for (const path of untuned) {
-		const remedy = "run its Options/Benchmark with all FFT implementations and a worker on each core";
-		console.log(`${basename(path)} is untuned, since it has no gwnum.txt. To race it at its best, ${remedy}.`);
-	}
 
 	console.log(`Seconds of ${isBusy ? "processor" : "wall"} time for the whole work.\n`);
 	const columns = ["work", "ours", ...rivals.flatMap((path) => [basename(path), `ours : ${basename(path)}`])];
@@ -89,20 +90,46 @@ async function main(): Promise<void> {
 	printRow(columns.map(() => "---"));
 
 	const results: Round[][] = [];
-	for (const work of kinds.flatMap((kind) => listWork(kind, options))) {
-		const rounds: Round[] = [];
-		while (rounds.length < Number(options.rounds)) {
-			await startAll(work);
-			rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
-			for (const { failure } of contenders) {
-				if (failure !== undefined) throw new Error(failure);
-			}
-			killAll();
-		}
-		printResult(work, rounds);
-		results.push(rounds);
-	}
+	for (const work of [...kinds].flatMap((kind) => listWork(kind, { ...options, hasAllCores })))
+		results.push(await measure(work));
 	if (options.only === "sweep") printSummary(results);
+
+	if (missingLengths.size > 0) {
+		const remedy = "run its Options/Benchmark with all FFT implementations and a worker on each core";
+		console.log(
+			`\n* mprime is untuned: gwnum.txt has no rows for ${[...missingLengths].join(", ")}. To add them, ${remedy}.`,
+		);
+	}
+}
+
+async function measure(work: Work): Promise<Round[]> {
+	const rounds: Round[] = [];
+	const wholeRuns: Round[] = [];
+	let mark = "";
+
+	while (rounds.length < Number(options.rounds)) {
+		const folders = await startAll(work);
+		const missing = contenders.flatMap(({ lengths }, i) => untunedLengths(folders[i]!, lengths));
+		for (const length of missing) missingLengths.add(length);
+		if (missing.length > 0) mark = " *";
+
+		rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
+		while (work.search === undefined && wholeRuns.length < Number(options.whole)) wholeRuns.push(await runWhole());
+		for (const { failure } of contenders) {
+			if (failure !== undefined) throw new Error(failure);
+		}
+		killAll();
+	}
+
+	printResult({ ...work, name: work.name + mark }, rounds);
+	if (wholeRuns.length > 0) printResult({ ...work, name: "the same in whole runs" }, wholeRuns);
+	return rounds;
+}
+
+async function runWhole(): Promise<Round> {
+	const round: Round = [];
+	for (const contender of contenders) round.push([await contender.runWhole(WHOLE_RUN_MS)]);
+	return round;
 }
 
 /** A busy host shows in a low rate of multiply-adds. Without native kernels, there is no such figure. */
@@ -123,7 +150,13 @@ function allowedCores(): number[] {
 /** The race itself has the last core. */
 function startNeighbours(): void {
 	for (const core of allowedCores().slice(0, -1)) {
-		const command = ["-c", String(core), process.execPath, join(import.meta.dirname, "neighbour.ts")];
+		const command = [
+			"-c",
+			String(core),
+			...WITHOUT_PREEMPTION,
+			process.execPath,
+			join(import.meta.dirname, "neighbour.ts"),
+		];
 		const neighbour = spawn("taskset", command, { stdio: "inherit" });
 		neighbour.unref();
 		neighbours.push(neighbour);
@@ -131,17 +164,21 @@ function startNeighbours(): void {
 	console.log(`Other cores that stream through memory: ${neighbours.length}`);
 }
 
-async function startAll(work: Work): Promise<void> {
+/** Returns the folder of each program. */
+async function startAll(work: Work): Promise<string[]> {
+	const folders: string[] = [];
 	const isSingle = work.exponents.length * (work.threads ?? 1) === 1;
 	const pinning = isSingle ? ["taskset", "-c", String(allowedCores().at(-1))] : [];
 	for (const program of [join(import.meta.dirname, "../../.."), ...rivals]) {
 		const path = program.replace(/:untuned$/, "");
 		const settings = { avx2: options.avx2, tunes: path === program && !options.untuned && !isBusy };
-		const command = commandFor(path, work, mkdtempSync(join(folder, "program-")), settings);
+		folders.push(mkdtempSync(join(folder, "program-")));
+		const command = commandFor(path, work, folders.at(-1)!, settings);
 		const contender = new Contender([...pinning, ...command], work, isBusy);
 		contenders.push(contender);
 		await contender.warmUp();
 	}
+	return folders;
 }
 
 function killAll(): void {

@@ -1,8 +1,8 @@
 // How mprime, or a clone of this repository, is started on a piece of work. Both then print their
 // progress in mprime's format.
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import { dirname, join } from "node:path";
+import { physicalCores } from "../../../src/platform/physical-cores.ts";
 import type { Work } from "./work.ts";
 
 export interface Settings {
@@ -11,6 +11,9 @@ export interface Settings {
 	readonly tunes: boolean;
 }
 
+/** The bits of a benchmark's implementation that mean a negacyclic transform, or a 32-bit program. */
+const NOT_FOR_MERSENNE_TESTS = 0x800_0008;
+
 /** Whether this is an mprime that has never run its own benchmark. */
 export function lacksBenchmarks(path: string): boolean {
 	return statSync(path, { throwIfNoEntry: false })?.isFile() === true && !existsSync(benchmarksOf(path));
@@ -18,6 +21,24 @@ export function lacksBenchmarks(path: string): boolean {
 
 function benchmarksOf(mprime: string): string {
 	return join(dirname(mprime), "gwnum.txt");
+}
+
+/**
+ * The lengths for which the mprime that runs in this folder has no benchmark with a worker on each core. mprime deletes
+ * the rows of another CPU or version from its copy of gwnum.txt when it starts.
+ */
+export function untunedLengths(folder: string, lengths: Iterable<string>): string[] {
+	const file = join(folder, "gwnum.txt");
+	const rows = existsSync(file) ? readFileSync(file, "utf8").matchAll(/^BenchData=(\w+),(\d+),(\d+),1,(\w+),/gm) : [];
+	const tuned = [...rows]
+		.filter(([, , cores, workers]) => Number(cores) === physicalCores() && workers === cores)
+		.filter(([, , , , implementation]) => (Number.parseInt(implementation!, 16) & NOT_FOR_MERSENNE_TESTS) === 0)
+		.map(([, length]) => wordsOf(length!));
+	return [...lengths].filter((length) => !tuned.includes(wordsOf(length)));
+}
+
+function wordsOf(length: string): number {
+	return Number.parseInt(length, 10) * (length.endsWith("M") ? 2 ** 20 : length.endsWith("K") ? 2 ** 10 : 1);
 }
 
 /** Prepares the empty folder, and returns the command line. */
@@ -50,7 +71,7 @@ export function commandFor(path: string, work: Work, folder: string, settings: S
 
 /** mprime chooses its transforms by this file. The two settings select its results with all cores busy. */
 function copyBenchmarks(file: string, folder: string): void {
-	const cores = availableParallelism();
+	const cores = physicalCores();
 	writeFileSync(join(folder, "gwnum.txt"), `BenchCores=${cores}\nBenchWorkers=${cores}\n${readFileSync(file, "utf8")}`);
 }
 

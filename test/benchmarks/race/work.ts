@@ -1,8 +1,8 @@
 // The kinds of work on which programs are raced.
-import { availableParallelism } from "node:os";
 import type { FactorSearch } from "../../../src/engine/engine.ts";
 import { isPrime } from "../../../src/engine/limits.ts";
 import { largestCheckedExponent, lengthForCheckedTest } from "../../../src/engine/squaring/lengths.ts";
+import { physicalCores } from "../../../src/platform/physical-cores.ts";
 
 /** One worker for each exponent. Without `search`, the work is a PRP test. */
 export interface Work {
@@ -27,9 +27,12 @@ const P_MINUS_1_CASES = [
 	{ gib: 56, b2: 10_000_000 },
 ] as const;
 
-export function listWork(kind: string, options: { readonly exponents?: string; readonly bits?: string }): Work[] {
+export function listWork(
+	kind: string,
+	options: { readonly exponents?: string; readonly bits?: string; readonly hasAllCores?: boolean },
+): Work[] {
 	const exponents = options.exponents?.split(",").map((text) => primeFrom(Number(text)));
-	const cores = availableParallelism();
+	const cores = physicalCores();
 
 	const trial = (exponent: number, bits: number): Work => {
 		return {
@@ -65,7 +68,9 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 				exponents: [exponent],
 			}));
 		case "sweep":
-			return listWork("prp", { exponents: options.exponents ?? sweepExponents().join() });
+			return listWork(options.hasAllCores ? "workers" : "prp", {
+				exponents: options.exponents ?? sweepExponents().join(),
+			});
 		case "cores":
 			return (exponents ?? [160_000_003]).flatMap((exponent) => {
 				const neighbours = [exponent];
@@ -76,7 +81,9 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 				];
 			});
 		case "workers":
-			return listWork("cores", options).filter(({ threads }) => threads === undefined);
+			return listWork("cores", { exponents: options.exponents ?? SQUARING_EXPONENTS.join() }).filter(
+				({ threads }) => threads === undefined,
+			);
 		case "p-1":
 			return (exponents ?? [1_000_003]).flatMap((exponent) => P_MINUS_1_CASES.map((each) => pMinusOne(exponent, each)));
 		default:
