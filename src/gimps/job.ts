@@ -5,15 +5,17 @@
 // that verify another user's proof), or for a primality test. A factor makes a test unnecessary, so any factoring that
 // the line still calls for is done before the test. If a test finds a prime, the result is written at once, and the
 // folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
-import type {
-	Engine,
-	FactorProgress,
-	FactorResult,
-	FactorSearch,
-	ProofOptions,
-	TestResult,
-	WorkOptions,
+import {
+	type Engine,
+	EngineError,
+	type FactorProgress,
+	type FactorResult,
+	type FactorSearch,
+	type ProofOptions,
+	type TestResult,
+	type WorkOptions,
 } from "../engine/engine.ts";
+import { hasPrime95Save } from "../engine/prime95-import.ts";
 import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
 import { findStartValue } from "./folder-checks.ts";
 import {
@@ -164,15 +166,16 @@ async function confirmPrime(job: Job, assignment: TestAssignment): Promise<void>
 function test(job: Job, assignment: TestAssignment, { confirm }: { readonly confirm: boolean }): Promise<TestResult> {
 	const { exponent, kind, knownFactors } = assignment;
 	return job.compute(async (options) => {
-		const proof = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
-		return job.engine.test(exponent, {
-			kind,
-			knownFactors,
-			factorFirst: false,
-			confirm,
-			...options,
-			...(proof && { proof }),
-		});
+		const planned = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
+		// A test from Prime95 is never repeated for its proof. The import has checked what the user needs.
+		const isImported = planned !== undefined && hasPrime95Save(job.folder.path, exponent);
+		const proof = isImported ? { ...planned, minPower: 0 } : planned;
+		const request = { kind, knownFactors, factorFirst: false, confirm, ...(proof && { proof }) };
+		const result = await job.engine.test(exponent, { ...request, ...options });
+
+		// A prime is reported in any case.
+		if (proof === undefined || isImported || result.prime || "proof" in result) return result;
+		throw new EngineError(`M${exponent}: its result is withheld until its proof can be written to ${proof.file}`);
 	});
 }
 

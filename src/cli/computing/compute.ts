@@ -14,12 +14,14 @@ import type {
 	FactorProgress,
 	FactorResult,
 	FactorSearch,
+	ProofOptions,
 	ProofVerdict,
 	TestResult,
 	WorkOptions,
 } from "../../engine/engine.ts";
-import { residueFolder } from "../../engine/proof-power.ts";
+import { defaultPower, MIN_ACCEPTED_POWER, residueFolder } from "../../engine/proof-power.ts";
 import { hasBegun, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
+import { CommandError } from "../../platform/shutdown.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import * as limits from "../../engine/limits.ts";
 import {
@@ -133,11 +135,13 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 			if (config.given.has("proof") && !argv.json) process.stderr.write(`--proof is ignored: ${reason}\n`);
 		}
 
-		const { proof, description } = hasProof ? await chooseProofFor(exponent, { ...config, "data-dir": dataDir }) : {};
-		if (description !== undefined && !argv.json) process.stderr.write(`M${exponent}: ${description}\n`);
+		const log = (line: string): void => {
+			if (!argv.json) process.stderr.write(`M${exponent}: ${line}\n`);
+		};
+		const proof = hasProof ? await chooseProofFor(exponent, { ...config, "data-dir": dataDir }, log) : undefined;
 
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
-		await runTask(
+		const outcome = await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, nice, kernel, dataDir },
 			(engine, options) => engine.test(exponent, { ...request, ...options }),
 			(result) => [
@@ -145,6 +149,9 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 				gimpsResult(result, { interim }),
 			],
 		);
+		if (proof !== undefined && type !== null && outcome !== undefined && !("proof" in outcome)) {
+			throw new CommandError(`M${exponent} has no proof: check that ${proof.file} can be written, and try again`);
+		}
 	},
 });
 
@@ -177,13 +184,28 @@ function parseTestableExponent(text: string): number {
 	);
 }
 
-function chooseProofFor(exponent: number, config: Config<typeof TEST_OPTIONS>): ReturnType<typeof chooseProof> {
-	const { "proof-power": power, "proof-disk": diskGib, proof, "data-dir": dataDir } = config;
+/** Waits until the disk has room for the proof. Returns undefined if the user wants none, or the exponent is too small. */
+async function chooseProofFor(
+	exponent: number,
+	config: Config<typeof TEST_OPTIONS>,
+	log: (line: string) => void,
+): Promise<ProofOptions | undefined> {
+	const { type, "proof-power": power, "proof-disk": diskGib, proof, "data-dir": dataDir } = config;
 	const destination = proof ?? join(dataDir, "proof/");
 	const isFolder =
 		/[/\\]$/.test(destination) || statSync(destination, { throwIfNoEntry: false })?.isDirectory() === true;
 	const file = (chosen: number): string => (isFolder ? join(destination, `M${exponent}-${chosen}.proof`) : destination);
-	return chooseProof({ exponent, power, diskGib, file, dataDir });
+
+	const patience = { signal: undefined, onWait: log };
+	const chosen = await chooseProof({ exponent, power, diskGib, file, dataDir, patience });
+	if (chosen.proof === undefined && type !== null && (power ?? defaultPower(exponent)) > 0) {
+		throw new UsageError(`--proof-disk has no room for a proof of M${exponent}: raise it, or pass --proof-power 0`);
+	}
+	log(chosen.description);
+
+	// Without --type, the user has not asked for a proof, so no work is repeated for it.
+	const minPower = type === null ? 0 : (power ?? MIN_ACCEPTED_POWER);
+	return chosen.proof && { ...chosen.proof, waitsForDiskSpace: true, minPower };
 }
 
 function parseKind(text: string): "LL" | "PRP" {

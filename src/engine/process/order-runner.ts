@@ -71,7 +71,7 @@ export function createOrderRunner(
 	}
 
 	async function testAlone(task: TestTask): Promise<void> {
-		await runStep(task, (context) => new ExponentTest(task.order, context).test());
+		await runStep(task, (context) => new ExponentTest(task.order, context).test(task.hasFailedCheck ? 1 : 0));
 	}
 
 	/**

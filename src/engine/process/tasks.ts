@@ -13,6 +13,8 @@ export interface Task<Order extends WorkOrder = WorkOrder> {
 	state: "waiting" | "grouping" | "running";
 	/** The length of the Fourier transform that the test needs. It is set on entering the state "grouping". */
 	transformLength: number;
+	/** Set if the test is being repeated because a check of its group has failed. */
+	hasFailedCheck?: true;
 }
 
 export class Tasks {

@@ -1,14 +1,16 @@
 // Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating
 // the test. During the test, 2^power intermediate values ("residues") are stored on disk. At the end, the proof is
 // built from them (build-proof.ts), verified, and moved to its final place. A damaged residue is computed again. If too
-// many were lost, the proof gets a lower "power": it then needs fewer residues, but takes longer to verify. A full disk
-// has the same effect, unless the proof waits for space. After other disk errors, the prover retries for a while. If no
-// proof can be made, that is logged and the test still has its result. But if a proof is made and fails, the test has
-// no result until residue-audit.ts has found the error. It also has no result if the proof's check stays inconclusive.
+// many were lost, the proof gets a lower "power": it then needs fewer residues, but takes longer to verify. If the caller
+// cannot use that power, the test goes back for the residues instead. A full disk also lowers the power, unless the proof
+// waits for space. After other disk errors, the prover retries for a while. If no proof can be written, that is logged
+// and the test still has its result. But if a proof is made and fails, the test has no result until residue-audit.ts
+// has found the error. It also has no result if the proof's check stays inconclusive.
 import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../common/attempt.ts";
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
@@ -20,7 +22,7 @@ import {
 } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";
-import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
+import { MAX_PROOF_POWER, MIN_ACCEPTED_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
 import { sync, syncFolder } from "../../platform/fsync.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { freeDiskBytes } from "../../platform/resources.ts";
@@ -28,13 +30,14 @@ import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
 import type { Save } from "../saves/save.ts";
 import type { SaveStore } from "../saves/saves.ts";
+import { upgradeResidues } from "../saves/upgrade.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";
 import { measuredProgress } from "../task/step-progress.ts";
 import { buildProof, removeBegunProof } from "./build-proof.ts";
 import { POWER_SLOTS } from "./powers.ts";
 import { ResidueAudit, saveBeforeAudit } from "./residue-audit.ts";
-import { lastStoredIteration, proofPoints } from "../proof-points.ts";
+import { allowedPower, lastStoredIteration, proofPoints } from "../proof-points.ts";
 import { ResidueStore } from "./residue-store.ts";
 import { verifyProof } from "./verify-proof.ts";
 
@@ -81,6 +84,7 @@ export class Prover {
 	readonly #options: ProofOptions;
 	readonly #context: WorkContext & { readonly dataDir: string };
 	readonly #folder: string;
+	readonly #minPower: number;
 	#store: ResidueStore | undefined;
 	/** Whether the log already says that too few residues are left for a proof. */
 	#isLossLogged = false;
@@ -91,18 +95,30 @@ export class Prover {
 		this.#options = options;
 		this.#context = context;
 		this.#folder = residueFolder(context.dataDir, exponent);
+		attempt(() => upgradeResidues(this.#folder), undefined);
+
+		const { power, waitsForDiskSpace, minPower = waitsForDiskSpace === true ? MIN_ACCEPTED_POWER : 0 } = options;
+		this.#minPower = Math.min(power, minPower);
 	}
 
 	/**
-	 * Returns the save from which the test should continue, normally `saved`. If there is no save, or the test's proof
-	 * has failed, this audits the residues stored for the proof and returns a save made from the last correct one.
+	 * Returns the save from which the test should continue, normally `saved`. If there is no save, if it is ahead of the
+	 * residues that the proof needs, or if the test's proof has failed, this audits the stored residues and returns a
+	 * save made from the last correct one.
 	 */
 	async recover(saved: Save | undefined, saves: SaveStore): Promise<Save | undefined> {
-		if (saved !== undefined && saved.state.audit === undefined) return saved;
 		const lastIteration = lastStoredIteration(this.#folder);
-		if (lastIteration === 0) return saved;
+		if (saved !== undefined && this.#isAheadOfResidues(saved, lastIteration)) {
+			checkFences(this.#folder);
+			const cause = saved.hasResidues === false ? "it was begun without a proof" : "earlier residues are missing";
+			this.#log(`${cause}, so the test goes back for the residues that its proof needs`);
+			saved = undefined;
+		}
+		if (lastIteration === 0 || (saved !== undefined && saved.state.audit === undefined)) return saved;
 
-		const audit = new ResidueAudit(this.#exponent, this.#openStore(lastIteration), lastIteration, this.#context);
+		// A store that is opened at the start keeps the full power, so that the audit finds the missing residues.
+		const store = this.#openStore(this.#powerUpTo(lastIteration) < this.#minPower ? 0 : lastIteration);
+		const audit = new ResidueAudit(this.#exponent, store, lastIteration, this.#context);
 		try {
 			await removeBegunProof(this.#unverifiedPath);
 			const audited = await audit.run(saved ?? saveBeforeAudit(this.#exponent), saves);
@@ -135,10 +151,10 @@ export class Prover {
 
 	/**
 	 * Builds and verifies the test's proof, or reuses an existing one. Returns `{ failure }` if the proof does not
-	 * confirm the test's result. If no proof can be built, logs why and returns undefined. Rejects with EngineError if
-	 * the verification remains inconclusive.
+	 * confirm the test's result, and "repeat" if the test must run again to get the residues. If no proof can be built,
+	 * logs why and returns undefined. Rejects with EngineError if the verification remains inconclusive.
 	 */
-	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | undefined> {
+	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | "repeat" | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
@@ -186,6 +202,21 @@ export class Prover {
 		throw new DamagedStateError("the exponent of the proof has changed in memory");
 	}
 
+	/** Whether the test cannot get a usable proof if it continues from this save. */
+	#isAheadOfResidues({ state, hasResidues }: Save, lastIteration: number): boolean {
+		const { iteration } = state.current;
+		// A finished test without residues may have its proof already, which prove() finds out.
+		if (this.#minPower === 0 || (iteration >= this.#exponent && lastIteration === 0)) return false;
+
+		// A test that has begun with a proof keeps its power. Any other has no reason for a lower one.
+		const wasForProof = hasResidues ?? lastIteration > 0;
+		return this.#powerUpTo(iteration) < (wasForProof ? this.#minPower : this.#options.power);
+	}
+
+	#powerUpTo(iteration: number): number {
+		return allowedPower(this.#folder, this.#exponent, Math.min(iteration, this.#exponent - 1), this.#options.power);
+	}
+
 	#openStore(resumedAt: number): ResidueStore {
 		const { power, waitsForDiskSpace: keepsPower } = this.#options;
 		return new ResidueStore({
@@ -206,7 +237,7 @@ export class Prover {
 		return join(this.#folder, "made.proof");
 	}
 
-	async #proveOnce(claim: Claim, isLastTry: boolean): Promise<ProofSummary | undefined> {
+	async #proveOnce(claim: Claim, isLastTry: boolean): Promise<ProofSummary | "repeat" | undefined> {
 		const store = this.#store;
 		if (store === undefined) throw new Error("a proof needs the residues of its test");
 
@@ -230,7 +261,12 @@ export class Prover {
 		}
 
 		await store.remove();
-		return this.#findEarlierProof(claim.result);
+		const earlier = await this.#findEarlierProof(claim.result);
+		if (earlier !== undefined && earlier.power >= this.#minPower) return earlier;
+
+		checkFences(this.#folder);
+		if (this.#minPower > 0) return "repeat";
+		return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
 	}
 
 	/** Builds the proof file. On the last attempt, an unreadable residue counts as damaged. */
@@ -267,7 +303,7 @@ export class Prover {
 		await buildProof(this.#unverifiedPath, source, this.#context).finally(() => squarer.close());
 	}
 
-	/** Computes a damaged residue again, or else lowers the power. */
+	/** Computes a damaged residue again, or else lowers the power. Throws FailedProofError if that would be too low. */
 	async #repair(store: ResidueStore, iteration: number, isLastTry: boolean): Promise<void> {
 		const exponent = this.#exponent;
 		const isAffordable = this.#recomputedCount < MAX_RECOMPUTED_SHARE * store.points.length;
@@ -280,6 +316,10 @@ export class Prover {
 				this.#recomputedCount++;
 				return;
 			}
+		}
+
+		if (iteration < exponent && proofPoints(exponent, this.#minPower).includes(iteration)) {
+			throw new FailedProofError(new DamagedResidueError(iteration).message);
 		}
 		store.giveUp(iteration);
 	}
@@ -307,18 +347,18 @@ export class Prover {
 	async #findEarlierProof(result: ResidueResult): Promise<ProofSummary | undefined> {
 		const files = Array.from({ length: MAX_PROOF_POWER }, (_, i) => this.#pathFor(MAX_PROOF_POWER - i));
 		const existing = files.find((path) => existsSync(path));
-		if (existing !== undefined) {
-			const verdict = await verifyProof(existing, this.#context);
-			const isSameNumber = verdict.number === numberName(this.#exponent, result.knownFactors) && verdict.base === 3;
-			if (isSameNumber && verdict.refusal === null) {
-				assertSameResult(verdict, result);
-				return verdict.proof;
-			}
-			this.#log(`${existing} does not contain a proof of this test`);
+		if (existing === undefined) return undefined;
+
+		const verdict = await verifyProof(existing, this.#context).catch((error: unknown) => {
+			if (!(error instanceof NotAProofError)) throw error;
+		});
+		const isSameNumber = verdict?.number === numberName(this.#exponent, result.knownFactors) && verdict.base === 3;
+		if (!isSameNumber || verdict.refusal !== null) {
+			return this.#log(`${existing} does not contain a proof of this test`);
 		}
 
-		checkFences(this.#folder);
-		return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
+		assertSameResult(verdict, result);
+		return verdict.proof;
 	}
 
 	/** The path of a proof of this power. A suffix with the requested power, such as "-8.proof", is adjusted to match. */

@@ -30,7 +30,7 @@ type PointName = "current" | "verified" | "final" | "checking";
  * The JSON header of a save. The residues follow the header, in the order current, verified, final, Gerbicz's product,
  * checking.
  */
-interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">, Pick<Save, "iterations" | "history"> {
+interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">, Omit<Save, "state"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
 	readonly final?: PointHeader | undefined;
@@ -41,7 +41,7 @@ interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">
 	readonly checksums?: Readonly<Record<PointName, number | undefined>>;
 }
 
-export function* encodeSave({ iterations, state, history }: Save): Generator<Uint8Array> {
+export function* encodeSave({ iterations, state, history, hasResidues }: Save): Generator<Uint8Array> {
 	const { kind, exponent, current, verified, gerbicz, ...position } = state;
 	const { final, checking, block, checkDue, product } = gerbicz ?? {};
 	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
@@ -57,6 +57,7 @@ export function* encodeSave({ iterations, state, history }: Save): Generator<Uin
 		checkDue,
 		...position,
 		history,
+		hasResidues,
 		checksums: {
 			current: current.checksum,
 			verified: verified.checksum,
@@ -82,7 +83,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 
-	const { kind, exponent, iterations, history, block, checkDue = false } = header;
+	const { kind, exponent, iterations, history, hasResidues, block, checkDue = false } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -118,7 +119,7 @@ export function decodeSave(file: Uint8Array): Save {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");
 	}
 
-	return upgradeSave({ iterations, state, history }, header);
+	return upgradeSave({ iterations, state, history, hasResidues }, header);
 }
 
 /** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */

@@ -10,6 +10,8 @@ export interface Save {
 	readonly iterations: number;
 	readonly state: SequenceState;
 	readonly history: History;
+	/** Whether the test was storing residues for a proof. Missing in other saves, and in those of 2.0.0 and earlier. */
+	readonly hasResidues?: boolean | undefined;
 }
 
 /** The state from which a later process can resume a sequence of squarings. */
