@@ -8,7 +8,7 @@ import { EngineError } from "../engine/engine.ts";
 import { MD5_DIGITS } from "../engine/limits.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import type { CertAssignment } from "./assignment.ts";
-import { readText } from "./text-file.ts";
+import { readWorkList } from "./worktodo-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
 /** Matches the files to which PRPLL, another GIMPS program, moves the lines of worktodo.txt that it starts. */
@@ -36,7 +36,7 @@ export function ignoredListsWarning(folder: string): string | undefined {
 			: `there is no worktodo.txt here, only ${similar}: rename the list that you want to use`;
 	}
 
-	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).size > 0;
+	const hasLines = (name: string): boolean => new Worktodo(readWorkList(join(folder, name))).size > 0;
 	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
 	if (started === "") return undefined;
 

@@ -35,8 +35,8 @@ interface RedoLog {
 }
 
 /** Reads a text file as a byte string. Returns "" if the file does not exist. */
-export function readText(path: string): ByteString {
-	const bytes = readBytes(path);
+export function readText(path: string, maxMib = MAX_FILE_MIB): ByteString {
+	const bytes = readBytes(path, maxMib);
 	return codecFor(bytes).decode(bytes);
 }
 
@@ -143,8 +143,8 @@ function followLinks(path: string): string {
 	return isLink ? followLinks(resolve(realpathSync(dirname(path)), readlinkSync(path))) : path;
 }
 
-function readBytes(path: string): Buffer {
-	return attempt(() => readLimitedSync(path, MAX_FILE_MIB), Buffer.alloc(0), isMissingFile);
+function readBytes(path: string, maxMib = MAX_FILE_MIB): Buffer {
+	return attempt(() => readLimitedSync(path, maxMib), Buffer.alloc(0), isMissingFile);
 }
 
 function encodeLike(existing: Buffer, text: ByteString): Buffer {

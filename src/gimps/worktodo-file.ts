@@ -6,6 +6,7 @@
 // ("crossed out") in place, and removed together from time to time.
 import { statSync } from "node:fs";
 import { join } from "node:path";
+import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync, rmSync, truncateSync } from "../platform/retrying-files.ts";
 import { type ByteString, withoutBom } from "./byte-string.ts";
@@ -18,6 +19,11 @@ import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
  * or worktodo.txt with an extra ".txt" by mistake.
  */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
+
+/** Enough for the million lines that a list may have. */
+const MAX_LIST_MIB = 100;
+/** Real lines reach a few thousand bytes, with known factors. */
+const MAX_LINE_BYTES = 100_000;
 
 /**
  * In a worktodo.txt of at least this size, finished lines are commented out in place. A smaller file is simply
@@ -32,6 +38,18 @@ export interface FolderOptions extends FileLockOptions {
 	readonly folder: string;
 	/** The folder for this program's own files. The caller has locked it for this process. */
 	readonly dataDir: string;
+}
+
+/** Reads worktodo.txt or a file like it. Throws if it exceeds a limit, and returns "" if it does not exist. */
+export function readWorkList(path: string): ByteString {
+	const text = readText(path, MAX_LIST_MIB);
+	for (const { 0: line } of text.matchAll(/[^\r\n]+/g)) {
+		if (line.length <= MAX_LINE_BYTES) continue;
+		throw new EngineError(
+			`${path} has a line beyond the limit of ${MAX_LINE_BYTES} bytes: check that it is the right file`,
+		);
+	}
+	return text;
 }
 
 export function openWorktodoFile(options: FolderOptions) {
@@ -79,7 +97,7 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	function load(): Worktodo {
 		const before = fingerprintOf(path);
-		const text = readText(path);
+		const text = readWorkList(path);
 		if (text !== cached.text) cached = new Worktodo(text, cached);
 		cachedFingerprint = before;
 		return cached;
@@ -110,6 +128,8 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	function mergeFrom(addPath: string): void {
 		if (!hasContent(addPath)) return;
+		// Refuse a wrong file while it still has its name.
+		readWorkList(addPath);
 
 		try {
 			// Rename the file first, so that lines added during the merge go to a new file and are not deleted.
@@ -127,7 +147,7 @@ export function openWorktodoFile(options: FolderOptions) {
 
 	/** Merges the lines that a crash or a full disk has left in worktodo.adding. */
 	function resumeMerge(): void {
-		const text = readText(addingPath);
+		const text = readWorkList(addingPath);
 		if (text === "") return;
 		const isMerged = `\n${readText(path)}`.includes(`\n${withoutBom(text)}`);
 

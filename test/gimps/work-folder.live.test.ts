@@ -67,6 +67,12 @@ describe("a folder with work", () => {
 		await expect(open().read()).rejects.toThrow(/more than \d+ lines: shorten/);
 	});
 
+	it.for(["worktodo.txt", "worktodo.add"])("refuses a huge line in %s, and leaves the file as it is", async (name) => {
+		await put(name, "x".repeat(100_001));
+		await expect(open().read()).rejects.toThrow(`${name} has a line beyond the limit of 100000 bytes`);
+		await expect(open().read()).rejects.toThrow(`${name} has a line`);
+	});
+
 	it.each([
 		["can be replaced", false],
 		["has a hard link", true],

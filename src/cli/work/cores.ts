@@ -6,7 +6,7 @@ import { checkCores } from "../../options/cores.ts";
 import type { Config } from "../../options/reading.ts";
 import { divideCores } from "../../engine/cores.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
-import { readText } from "../../gimps/text-file.ts";
+import { readWorkList } from "../../gimps/worktodo-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { DATA_DIR } from "../../control/work-files.ts";
 import { type WORK_OPTIONS } from "./options.ts";
@@ -33,7 +33,7 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	if (config.cores === null) return config;
 
 	const assignments = ["worktodo.txt", "worktodo.add"]
-		.flatMap((name) => new Worktodo(readText(join(config.dir, name))).assignments)
+		.flatMap((name) => new Worktodo(readWorkList(join(config.dir, name))).assignments)
 		// Ignore certification assignments, which are too short to affect the choice.
 		.filter(({ type }) => type !== "Cert");
 

@@ -73,10 +73,10 @@ export async function readClass(
 	}));
 	const allStudents = parts.flatMap(({ students }) => students);
 
-	const identities = await identifyAll(parts, layout);
+	const { identities, rosterNotes } = await identifyAll(parts, layout);
 	const gradesAll = layout === "files";
 	const handouts = findHandouts(gradesAll || template ? [] : allStudents);
-	const notes = [...parts.flatMap((part) => part.notes), ...handouts.notes];
+	const notes = [...parts.flatMap((part) => part.notes), ...rosterNotes, ...handouts.notes];
 	if (template) notes.push(describeTemplate(trees, downloads, template));
 
 	const works: Work[] = [];
@@ -152,7 +152,10 @@ async function identifyAll(parts: readonly (Download & { readonly students: read
 		}));
 	});
 	const identities = await identify(origins, isPathList);
-	return new Map(origins.map(({ student }, index) => [student, identities[index]!]));
+	return {
+		identities: new Map(origins.map(({ student }, index) => [student, identities[index]!])),
+		rosterNotes: new Set([...new Set(origins.map(({ rosters }) => rosters))].flatMap(({ notes }) => notes)),
+	};
 }
 
 function sortByFile(works: readonly Work[]): Work[] {

@@ -201,6 +201,20 @@ test.each([
 	expect(works.map((work) => work.student.name)).toEqual([student, "zoe"]);
 });
 
+const ROSTER = "submission_7:\n  :submitters:\n  - :name: Zo\u00eb\n";
+
+test.for([
+	["in UTF-8", Buffer.from(ROSTER), []],
+	["in UTF-16 with its mark", Buffer.from(`\uFEFF${ROSTER}`, "utf16le"), []],
+	["in Windows-1252", Buffer.from(ROSTER, "latin1"), [/is not UTF-8 text/]],
+	["with a tab", Buffer.from(ROSTER.replace("  :s", "\t:s")), [/is not valid YAML.*line 2/]],
+	["as a table", Buffer.from("name,sid\nZoe,1\n"), [/lists no submitters/]],
+] as const)("a roster %s gets only the notes that apply", async ([, bytes, expected]) => {
+	const roster = { "submission_metadata.yml": bytes as unknown as string };
+	const { notes } = await read({ ...solutionsAt(["submission_7/respond.py", "submission_8/respond.py"]), ...roster });
+	expect(notes.filter((note) => note.includes(".yml"))).toEqual(expected.map((note) => expect.stringMatching(note)));
+});
+
 test.each([
 	["canvas", "*cs_1_70_respond.py cs_1_71_bob.py cs_1_72_cy.pdf"],
 	["folders", "*ann_1_70_respond.py *ann_1_71_respond-1.py *bob/respond.py bob/x.py bob/y.py"],
