@@ -6,12 +6,11 @@ name: gimps-node
 x-environment: &environment
   # Within the compose network, each node serves HTTP under its service name. Only node1's page is published, and only to this machine.
   GIMPS_NODE_HTTP_HOST: 0.0.0.0
-  # Delete this line if you add a network key, so that the nodes get passwords.
-  GIMPS_NODE_HTTP_NO_PASSWORD: "true"
   GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
   # After `gimps-node leave` a node stays idle. If it exited, Docker would restart it, and it would search again.
   GIMPS_NODE_STAY_AFTER_LEAVE: "true"
   # If this variable is set, in the shell or in .env, the page asks for it as its password.
+  # Set it if you add a network key: otherwise each node makes its own, and the page cannot show the others.
   GIMPS_NODE_HTTP_PASSWORD:
 
 x-node: &node

@@ -63,6 +63,12 @@ export function dataDirOfNode(choice: DataDirChoice, name: string): string {
 	);
 }
 
+/** The folder of the node with this name, followed by the data folders that contain it. */
+export function foldersAround(choice: DataDirChoice, name: string): string[] {
+	const dataDir = choice["data-dir"];
+	return [join(dataDir, name), dataDir, sharedFolderOf(choice) ?? []].flat();
+}
+
 export function hasOtherOwner(nodeFolder: string): boolean {
 	return isOtherHost(readSmallFile(join(nodeFolder, OWNER_FILE))) && !wasLastUsedHere(nodeFolder);
 }

@@ -11,7 +11,7 @@ import type { Occupant } from "../../control/occupants.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
 import { readPublicKey } from "../../storage/identity.ts";
 import { DatabaseReader } from "../../storage/reader.ts";
-import { COPY_FILE } from "../club/invitation.ts";
+import { COPY_FILE } from "../../storage/private-network.ts";
 
 export interface NodeFolders {
 	readonly own: readonly string[];

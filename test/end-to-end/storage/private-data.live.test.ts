@@ -1,10 +1,11 @@
 // What a private network stores stays private by default: from other networks, over HTTP, and from other users.
-import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
 import { backUp, restoreBackup } from "../../helpers/backup-guide.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { contentsOf } from "../../helpers/folder-contents.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -47,13 +48,65 @@ test("a club's folder opens only with the club's key", async () => {
 	await startAndStop(start(`${node} --network-key gimps-data/invitation.key`));
 });
 
-test("a node that has had a network key may change it, but not drop it", async () => {
-	const { start, run, node } = await openClub();
-	await startAndStop(start(node));
-	await startAndStop(start(`${node} --network-key a.key`));
+test.for(["run", "join", "cluster"] as const)(
+	"a folder that %s has used with a key refuses every other key, and no file changes",
+	async (first) => {
+		const { cwd, port, start, run, node } = await openClub();
+		await Promise.all(
+			["a", "b"].map((key) => run(`invite ${key}.txt --from 9700 --peers ${port} --network-key ${key}.key`)),
+		);
+		const cluster = `cluster --nodes 1 --workers 0 --http 0 --base-port ${port}`;
+		const withKey = (key: string) => ({
+			run: `${node} --network-key ${key}.key`,
+			join: `join ${key}.txt ${node}`,
+			cluster: `${cluster} --network-key ${key}.key`,
+		});
+		await startAndStop(start(node));
+		await startAndStop(start(withKey("a")[first]));
 
-	expect(await run(node)).toMatchObject({ code: 1, stderr: expect.stringContaining("private network") });
-	await startAndStop(start(`${node} --network-key b.key`));
+		const before = contentsOf(cwd);
+		const refused = await Promise.all([node, cluster, ...Object.values(withKey("b"))].map(run));
+		for (const each of refused) {
+			expect(each).toMatchObject({ code: 1, stderr: expect.stringContaining("belongs to a") });
+		}
+		expect(contentsOf(cwd)).toEqual(before);
+
+		for (const line of Object.values(withKey("a"))) await startAndStop(start(line));
+	},
+);
+
+test.for([
+	["1.12.0", undefined],
+	["2.0.0", "This node belongs to a private network, and does not start without a network key.\n"],
+])("a private folder of %s records its key when it is opened", async ([, marker]) => {
+	const { cwd, port, start, run, node } = await openClub();
+	await startAndStop(start(node));
+	if (marker !== undefined) {
+		writeFileSync(join(cwd, "gimps-data", `node-${port}`, "private.txt"), marker);
+		expect(await run(`join club.txt ${node}`)).toMatchObject({ code: 1, stderr: expect.stringContaining("private") });
+	}
+
+	await startAndStop(start(`${node} --network-key a.key`));
+	expect(await run(`${node} --network-key b.key`)).toMatchObject({
+		code: 1,
+		stderr: expect.stringContaining("different key"),
+	});
+});
+
+test("all nodes of a club's folder get its new key once invitation.key is deleted, but no other node does", async () => {
+	const { cwd, port, start, run, node } = await openClub();
+	const [second, lab] = [`${node} --id 2`, `${node} --id 3`];
+	await startAndStop(start(`${lab} --network-key a.key`));
+	for (const options of [node, second]) await startAndStop(start(`join club.txt ${options}`));
+	await run(`invite new.txt --from 9700 --peers ${port}`);
+
+	rmSync(join(cwd, "gimps-data", "invitation.key"));
+	expect(await run(`join new.txt ${lab}`)).toMatchObject({ code: 1 });
+	for (const options of [node, second]) await startAndStop(start(`join new.txt ${options}`));
+	for (const line of [`join club.txt ${node}`, `join new.txt ${lab}`]) {
+		expect(await run(line)).toMatchObject({ code: 1 });
+	}
+	await startAndStop(start(`${lab} --network-key a.key`));
 });
 
 test("a restored node keeps its password and stays private, and a damaged password is not replaced", async () => {
