@@ -14,6 +14,8 @@ export const COMMAND_GROUPS: Readonly<Record<string, Loaders>> = {
 		results: () => import("./running/results.ts").then((module) => module.resultsCommand),
 		pause: () => import("./running/pause.ts").then((module) => module.pauseCommand),
 		resume: () => import("./running/pause.ts").then((module) => module.resumeCommand),
+		backup: () => import("./backup/commands.ts").then((module) => module.backupCommand),
+		restore: () => import("./backup/commands.ts").then((module) => module.restoreCommand),
 		key: () => import("./running/private-network.ts").then((module) => module.keyCommand),
 		dht: () => import("./running/private-network.ts").then((module) => module.dhtCommand),
 		"remove-service": () => import("./service/install.ts").then((module) => module.removeServiceCommand),

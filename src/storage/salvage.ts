@@ -11,7 +11,13 @@ import { hashText } from "./signatures.ts";
 import { isSqliteError, openSqlite, query, rowByRow } from "./sqlite.ts";
 import { checksum, type Store, toBatch, toRow } from "./store.ts";
 
-const EMPTY_JOURNAL = { seq: 0, hash: "" };
+/** The last batch of a journal. */
+export interface Head {
+	readonly seq: number;
+	readonly hash: string;
+}
+
+const EMPTY_JOURNAL: Head = { seq: 0, hash: "" };
 
 /**
  * Copies the intact data of a damaged database into `target`. Returns the number of batches copied, and whether the
@@ -22,11 +28,35 @@ export function salvage(
 	target: Store,
 	ownKey: string,
 ): { readonly batchCount: number; readonly isComplete: boolean } {
-	using database = openSqlite(damagedPath, { readOnly: true, defensive: false });
-	// This pragma makes SQLite read the remaining part of a truncated file instead of rejecting it.
-	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
-	/** The last batch copied for each key. */
-	const heads = new Map<string, typeof EMPTY_JOURNAL>();
+	const heads = new Map<string, Head>();
+	const batchCount = copyBatches(damagedPath, target, heads);
+
+	using database = openDamaged(damagedPath);
+	const areNotesIntact = readUntilDamage(database, "notes").isIntact;
+	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
+	// write() does not accept null for the lease (the reserved exponents), so a missing one is omitted.
+	target.write([{ ...values, ...(lease !== null && { lease }), durable: false, batches: [] }]);
+
+	const journals = readUntilDamage(database, "journals");
+	const isCopiedToItsEnd = ([_id, key, seq, hash]: Row): boolean => {
+		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
+		return head.seq === seq && head.hash === hash;
+	};
+	// `lostKey` equals this node's key if the node was still recovering its journal after an earlier loss.
+	const hadNoEarlierLoss = lostKey !== ownKey && areNotesIntact;
+	// If no row has this node's public key, the key may be corrupted in its row. Any journal could then be this node's,
+	// so require all of them to be complete.
+	const own = journals.rows.filter(([_id, key]) => key === ownKey);
+	const isWhole = (own.length > 0 ? own : journals.rows).every(isCopiedToItsEnd);
+	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && isWhole };
+}
+
+/**
+ * Copies the intact batches that continue the journals of `target`, and returns their number. `heads` has the end of
+ * each of these journals by key, and is kept up to date.
+ */
+export function copyBatches(path: string, target: Store, heads: Map<string, Head>): number {
+	using database = openDamaged(path);
 	const areNotesIntact = readUntilDamage(database, "notes").isIntact;
 	let batchCount = 0;
 	for (const row of readableBatchRows(database)) {
@@ -46,22 +76,15 @@ export function salvage(
 		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
 		batchCount++;
 	}
-	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
-	// write() does not accept null for the lease (the reserved exponents), so a missing one is omitted.
-	target.write([{ ...values, ...(lease !== null && { lease }), durable: false, batches: [] }]);
 
-	const journals = readUntilDamage(database, "journals");
-	const isCopiedToItsEnd = ([_id, key, seq, hash]: Row): boolean => {
-		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
-		return head.seq === seq && head.hash === hash;
-	};
-	// `lostKey` equals this node's key if the node was still recovering its journal after an earlier loss.
-	const hadNoEarlierLoss = lostKey !== ownKey && areNotesIntact;
-	// If no row has this node's public key, the key may be corrupted in its row. Any journal could then be this node's,
-	// so require all of them to be complete.
-	const own = journals.rows.filter(([_id, key]) => key === ownKey);
-	const isWhole = (own.length > 0 ? own : journals.rows).every(isCopiedToItsEnd);
-	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && isWhole };
+	return batchCount;
+}
+
+function openDamaged(path: string): DatabaseSync {
+	const database = openSqlite(path, { readOnly: true, defensive: false });
+	// This pragma makes SQLite read the remaining part of a truncated file instead of rejecting it.
+	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
+	return database;
 }
 
 function hasFalseFactor(batch: Batch): boolean {

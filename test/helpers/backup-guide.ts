@@ -1,23 +1,23 @@
-// Makes and restores backups with the commands that docs/running/backups.md shows.
+// Makes and restores backups as docs/running/backups.md says.
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
-import { ROOT } from "./daemon-process.ts";
+import { readdirSync, rmSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { CLI } from "./daemon-process.ts";
 
 /** `home` is the user's home folder, which gets the backup. */
 export function backUp(nodeFolder: string, home: string): void {
-	run(commandsOf("Backups"), nodeFolder, home);
+	run("backup", nodeFolder, home);
 }
 
+/** Deletes all of the node but its proofs, so that it falls back to the state of the backup. */
 export function restoreBackup(nodeFolder: string, home: string): void {
-	run(commandsOf("Restoring").replaceAll("node-5001", basename(nodeFolder)), join(nodeFolder, "..", ".."), home);
+	for (const name of readdirSync(nodeFolder)) {
+		if (name !== "proofs") rmSync(join(nodeFolder, name), { recursive: true });
+	}
+	run("restore", nodeFolder, home);
 }
 
-function commandsOf(heading: string): string {
-	const guide = readFileSync(join(ROOT, "docs", "running", "backups.md"), "utf8");
-	return guide.split(`## ${heading}\n`)[1]!.split("```")[1]!;
-}
-
-function run(commands: string, cwd: string, home: string): void {
-	execFileSync("bash", ["-c", commands], { cwd, env: { PATH: process.env["PATH"], HOME: home }, stdio: "pipe" });
+function run(command: string, nodeFolder: string, home: string): void {
+	const node = ["--data-dir", dirname(nodeFolder), "--node", basename(nodeFolder).replace("node-", "")];
+	execFileSync(process.execPath, [CLI, command, join(home, "BACKUP"), ...node], { stdio: "pipe" });
 }
