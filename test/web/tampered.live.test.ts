@@ -17,8 +17,8 @@ import { serveTampered } from "./tampered-page.ts";
  */
 function falseResult(exponent: number): object {
 	const prime = exponent % 11 === 3;
-	const res64 = prime ? "0".repeat(16) : `${exponent}`.padStart(16, "A");
-	return resultWithChecksum({ type: "tested", exponent, prime, res64, shift: 0, seconds: 0.02 });
+	const res64 = prime ? "1".padStart(16, "0") : `${exponent}`.padStart(16, "A");
+	return resultWithChecksum({ type: "tested", exponent, kind: "PRP", prime, res64, shift: 0, seconds: 0.02 });
 }
 
 /** Answers at once. */

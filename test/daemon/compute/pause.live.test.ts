@@ -55,13 +55,12 @@ async function start() {
 
 it("a pause returns once the test is saved, and the test continues from there when the last pause ends", async () => {
 	const { engine, computation, search } = await start();
-	const iteration = () =>
-		computation.tests.running().find(({ iterations }) => iterations === EXPONENT - 2)?.iteration ?? 0;
+	const iteration = () => computation.tests.running().find(({ iterations }) => iterations === EXPONENT)?.iteration ?? 0;
 	search();
 	await expect.poll(iteration).toBeGreaterThan(0);
 	const before = iteration();
 	await computation.pause();
-	expect(engine.resumableKinds(EXPONENT)).toEqual(["LL"]);
+	expect(engine.resumableKinds(EXPONENT)).toEqual(["PRP"]);
 	const [{ done }] = await engine.savedTests();
 	expect(done).toBeGreaterThanOrEqual(before / EXPONENT);
 

@@ -28,7 +28,7 @@ const untilCalm = (node: RunningNode): Promise<boolean> => untilWarns(node, /^$/
 const untilSquaring = (node: RunningNode): Promise<boolean> =>
 	until("it squares", async () => {
 		const { stage, iteration } = (await node.state()).search.testing[0]!;
-		return stage === "LL" && iteration > 0;
+		return stage === "PRP" && iteration > 0;
 	});
 /** `standing` also lists a key that only holds a lease, and drops it when the lease ends. */
 const untilHasPeersResult = (node: RunningNode): Promise<boolean> =>

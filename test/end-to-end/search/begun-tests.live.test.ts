@@ -112,7 +112,8 @@ let workedAlone: ReturnType<typeof workAlone> | undefined;
 
 function search(port: number, folder: string, from: number, to: number, ...more: readonly string[]) {
 	const options = ["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to];
-	return bed.node([...options.map(String), ...more]);
+	// Only an unchecked kind of test can have a wrong result.
+	return bed.node([...options.map(String), "--kind", "ll", ...more]);
 }
 
 /** Three nodes each work alone. They will agree on their first range, and so trust each other. */

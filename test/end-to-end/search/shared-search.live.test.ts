@@ -1,6 +1,6 @@
 // Real daemons that search together: they divide the work, and have the same correct results.
 // test/simulation/restarted-nodes.test.ts has a node that is killed, and one without workers.
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { setMarker } from "../../../src/control/markers.ts";
@@ -8,6 +8,7 @@ import { DatabaseReader } from "../../../src/storage/reader.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import { recordsOf } from "../../../src/search/batch.ts";
 import type { ResultRecord } from "../../../src/search/record.ts";
+import { fermatResidue, hex64 } from "../../engine/reference.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -20,12 +21,6 @@ afterAll(() => bed.close());
 /** Generous, because other tests may run on the same machine. */
 const TIMEOUT_MS = 400_000;
 vi.setConfig({ testTimeout: TIMEOUT_MS });
-
-interface Vector {
-	readonly exponent: number;
-	readonly type: string;
-	readonly res64: string;
-}
 
 /**
  * Nodes on consecutive ports that search the same range. Each is given the address of the one
@@ -98,20 +93,15 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 
 	const records = group.records(0);
 	const tested = records.filter((record) => record.kind !== "factor");
-	const primes = new Set(tested.filter(({ res64 }) => /^0+$/.test(res64)).map(({ exponent }) => exponent));
+	const primes = new Set(tested.filter(({ res64 }) => /^0+1$/.test(res64)).map(({ exponent }) => exponent));
 	expect([...primes].sort((a, b) => a - b)).toEqual([9_689, 9_941, 11_213]);
 
 	const authors = new Set(group.batches(0).map(({ key }) => key));
 	expect(authors.size).toBe(2);
 
-	const vectors = JSON.parse(readFileSync(new URL("../../engine/vectors/residues.json", import.meta.url), "utf8")) as {
-		readonly wholeLucasLehmer: Vector[];
-	};
-	const compared = vectors.wholeLucasLehmer.flatMap(({ exponent, res64 }) =>
-		tested.filter((record) => record.exponent === exponent).map((record) => [exponent, record.res64, res64] as const),
-	);
-	expect(compared.length).toBeGreaterThan(3);
-	for (const [exponent, ours, theirs] of compared) expect(ours, `M${exponent}`).toEqual(theirs);
+	for (const { exponent, kind, res64 } of tested.slice(0, 4)) {
+		expect([kind, res64], `M${exponent}`).toEqual(["PRP", hex64(fermatResidue(exponent))]);
+	}
 });
 
 test.concurrent("a restarted node knows its largest prime, and ends at once if its range is done", async () => {
