@@ -12,6 +12,7 @@ import {
 	mergePrime,
 	UNKNOWN_TIME,
 } from "./merge-finds.ts";
+import { attempt } from "../common/attempt.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../common/loose-json.ts";
 
 /**
@@ -190,6 +191,11 @@ export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found")
 		? { msg_id: 0, hops: [], agreed: {}, tested: [], ...raw }
 		: null;
+}
+
+/** Parses the history file, which has one Find per line. Invalid lines are skipped. */
+export function readFinds(text: string): Find[] {
+	return text.split("\n").flatMap((line) => attempt(() => readFind(JSON.parse(line)), null) ?? []);
 }
 
 /**

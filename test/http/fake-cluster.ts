@@ -72,6 +72,10 @@ export class FakeCluster implements ClusterControl {
 		return true;
 	}
 
+	remove(): boolean {
+		return false;
+	}
+
 	mend(one: number, other: number): boolean {
 		this.commands.push(`mend ${one} ${other}`);
 		const remaining = this.#state.cut.filter((pair) => pair.join() !== `${one},${other}`);

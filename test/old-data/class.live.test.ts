@@ -61,3 +61,20 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 	const table = readFileSync(join(folder, "results.csv"), "utf8");
 	expect(table.replaceAll(/(,[^,\r\n]*){2}$/gm, "")).toBe(moved(results.toString()));
 });
+
+test("a class of 2.0.0 keeps its students' primes, even if it moves to other ports at once", async () => {
+	const folder = bed.folder();
+	cpSync(new URL("854f596b-class", import.meta.url), folder, { recursive: true });
+	const withoutIds = (): string => readFileSync(join(folder, "results.csv"), "utf8").replaceAll(/^(\w+),\d+/gm, "$1");
+	const before = withoutIds();
+	expect(before).toContain("2^3 - 1, 2^5 - 1, 2^7 - 1");
+
+	const ports = `--port=${await freePorts()} --http=0 --visitors=off --base-port=${await freePorts(PORT_OFFSET + 3)}`;
+	const teacher = await bed.run(["class", ...ports.split(" "), "--data-dir", folder]).printed("dashboard: ");
+	await teacher.end("SIGTERM");
+	expect(JSON.parse(readFileSync(join(folder, "class.json"), "utf8")).students).toMatchObject([
+		{ primes: [3, 5, 7] },
+		{ primes: [] },
+	]);
+	expect(withoutIds()).toBe(before);
+});

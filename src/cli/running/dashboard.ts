@@ -13,7 +13,7 @@ import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
 import type { StoredPassword } from "../../storage/stored-password.ts";
 import { findClusters } from "../cluster-note.ts";
 import { defineCommand } from "../command.ts";
-import { type FoundNode, watchFolder } from "./folder-nodes.ts";
+import { type FolderNodes, type FoundNode, watchFolder } from "./folder-nodes.ts";
 import { ownPasswordAt } from "./own-password.ts";
 import { isClosed, LOCAL_NODE_OPTIONS } from "../local-nodes.ts";
 
@@ -59,7 +59,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 
 		const choice = { ...config, "data-dir": dataDir };
 		const named = config.nodes.map(async (url) => ({ url, stored: await ownPasswordAt(url, choice) }));
-		const nodes: FoundNode[] = await Promise.all(named);
+		let nodes: FolderNodes = { shown: await Promise.all(named), stopped: [] };
 		let server = await serve(config, config.http, nodes);
 		const stopping = new AbortController();
 		onStopSignal(() => stopping.abort());
@@ -68,16 +68,15 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		if (borrowedPassword(config, nodes) === undefined) warnIfDashboardIsOpen(config, report);
 		if (usesFolder) {
 			report(`watching for nodes in ${dataDir}`);
-			for await (const node of watchFolder(choice, report, stopping.signal)) {
-				const wasOpen = borrowedPassword(config, nodes) === undefined;
-				nodes.push(node);
-				if (wasOpen && borrowedPassword(config, nodes) !== undefined) {
-					// Start again, so that those who are connected without the password never see this node.
+			for await (const latest of watchFolder(choice, report, stopping.signal)) {
+				if (mustStartAgain(config, nodes, latest)) {
 					await server.close();
-					server = await serve(config, Number(new URL(server.url).port || 80), nodes);
-				} else {
-					server.nodes.add(withPassword(node));
+					nodes = { ...latest, stopped: [] };
+					server = await serve(config, Number(new URL(server.url).port || 80), latest);
 				}
+
+				update(server, nodes, latest, isOpen(config, latest));
+				nodes = latest;
 			}
 		}
 
@@ -86,17 +85,44 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	},
 });
 
-/** A dashboard without its own password asks its visitors for that of its first private node. */
-function borrowedPassword(config: DashboardConfig, nodes: readonly FoundNode[]): StoredPassword | undefined {
+/**
+ * Whether the dashboard must forget what it has shown, because a node's folder has been deleted, or must disconnect
+ * its visitors, because they lack the new password.
+ */
+function mustStartAgain(config: DashboardConfig, before: FolderNodes, after: FolderNodes): boolean {
+	const [old, present] = [before, after].map((nodes) => borrowedPassword(config, nodes)?.password.text);
+	return old !== present || before.shown.some((node) => !after.shown.includes(node));
+}
+
+function update(server: Dashboard, before: FolderNodes, after: FolderNodes, isForAnyone: boolean): void {
+	for (const node of after.shown.slice(before.shown.length)) server.nodes.add(addressOf(node, isForAnyone));
+
+	const isSame =
+		before.stopped.length === after.stopped.length &&
+		before.stopped.every((node, index) => node === after.stopped[index]);
+	if (!isSame) server.showTotals(after.stopped.flatMap(({ readLast }) => readLast?.(isForAnyone) ?? []));
+}
+
+/**
+ * A dashboard without its own password asks its visitors for that of its first private node. A stopped one counts only
+ * while there is no other to show.
+ */
+function borrowedPassword(config: DashboardConfig, { shown, stopped }: FolderNodes): StoredPassword | undefined {
 	if (config["http-password-file"] !== null || config["http-no-password"]) return undefined;
-	return nodes.find(({ stored }) => stored !== undefined)?.stored;
+	return (shown.length > 0 ? shown : stopped).find(({ stored }) => stored !== undefined)?.stored;
 }
 
-function withPassword({ stored, ...address }: FoundNode): NodeAddress {
-	return { ...address, password: stored?.password };
+/** Whether the dashboard has no password, although its owner has not chosen that. */
+function isOpen(config: DashboardConfig, nodes: FolderNodes): boolean {
+	const hasChosen = config["http-password-file"] !== null || config["http-no-password"];
+	return !hasChosen && borrowedPassword(config, nodes) === undefined;
 }
 
-async function serve(config: DashboardConfig, port: number, nodes: readonly FoundNode[]): Promise<Dashboard> {
+function addressOf({ stored, readLast, ...address }: FoundNode, isForAnyone: boolean): NodeAddress {
+	return { ...address, password: stored?.password, readStored: () => readLast?.(isForAnyone) };
+}
+
+async function serve(config: DashboardConfig, port: number, nodes: FolderNodes): Promise<Dashboard> {
 	const borrowed = borrowedPassword(config, nodes);
 	const server = await startClusterHttp({
 		host: config["http-host"],
@@ -105,7 +131,7 @@ async function serve(config: DashboardConfig, port: number, nodes: readonly Foun
 		password: borrowed?.password ?? config["http-password-file"],
 		nodesPassword: config["http-password-file"],
 		onWrongPassword: (host) => report(`the dashboard received a wrong password from ${host}`),
-		nodes: nodes.map(withPassword),
+		nodes: nodes.shown.map((node) => addressOf(node, isOpen(config, nodes))),
 	}).catch((error: NodeJS.ErrnoException) => {
 		throw new CommandError(
 			error.code === "EADDRINUSE"

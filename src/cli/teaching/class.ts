@@ -145,13 +145,15 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 			},
 			onChange: () => cluster.notify(),
 		});
-		cluster.lesson = () => ({ invitation: invitation.command, students: classroom.students });
+		cluster.lesson = () => ({
+			invitation: invitation.command,
+			students: classroom.students,
+			removed: classroom.removed,
+		});
+		cluster.remove = (id) => classroom.remove(id);
 		invitation.onChange = () => cluster.notify();
 
-		// Restore the students from an earlier run of the class, so that they keep their node ids.
-		const earlierIds = await classroom.restore();
-		const lastIndex = ids.findLastIndex((id) => earlierIds.includes(id));
-		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();
+		await classroom.restore(ids.slice(BUILT_IN_NODES));
 		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
 			throw new CommandError(
 				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: choose another with --port${port < 1_024 ? ", 1024 or higher" : ""}`,

@@ -1,19 +1,17 @@
 // Formats results.csv, the teacher's spreadsheet of a class: one row per student, with the levels and rules passed and
 // the primes found. class-files.ts saves it.
-import { RUMOUR_EXPONENT } from "../../status/finds.ts";
 import { countRequired, isFinishedList, REQUIRED_RULES } from "../exercise/rules.ts";
 import { formatCsv } from "./csv.ts";
-import type { ClassData } from "./student-record.ts";
+import type { StudentRecord } from "./student-record.ts";
 
 const COLUMNS = ["name", "node", "level passed", "levels passed at", "next rule", "primes found"];
 const SCORE_COLUMNS = ["finished", "required rules", "bonus rules"];
 
-export function formatResults({ records, finds }: ClassData, separator: string): string {
+export function formatResults(records: readonly StudentRecord[], separator: string): string {
 	const hasRules = records.some(({ rules }) => rules.length > 0);
-	const rows = records.map(({ id, name, level, next, passed, rules, best, furthest, score }) => {
+	const rows = records.map(({ id, name, level, next, passed, rules, best, furthest, score, primes }) => {
 		const times = passed.map((at) => new Date(at * 1_000).toISOString());
-		const found = finds.filter(({ finder, exponent }) => finder === id && exponent !== RUMOUR_EXPONENT);
-		const row = [name, id, level, times.join(" "), next, found.map(({ exponent }) => `2^${exponent} - 1`).join(", ")];
+		const row = [name, id, level, times.join(" "), next, primes.map((exponent) => `2^${exponent} - 1`).join(", ")];
 		const bestResult = formatRules(best) || `level ${passed.length}`;
 		return [
 			...row,

@@ -1,10 +1,11 @@
 // The keys by which a teacher recognises a student's program when it is started again, and tells apart two students
 // with the same name. They are opaque labels, not cryptographic keys.
 import { createHash, randomUUID } from "node:crypto";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { foldName } from "../../common/visitor-name.ts";
 import { OWNER_ONLY_FOLDER } from "../../platform/private-mode.ts";
 import type { JoinRequest } from "./messages.ts";
 
@@ -13,9 +14,10 @@ import type { JoinRequest } from "./messages.ts";
  * random token in the data folder, because a laptop's network adapters, and on macOS even its host name, can change.
  * /etc/machine-id, if present, distinguishes lab computers that share an account and its files.
  */
-export function studentKeys(name: string, folder: string): Required<Pick<JoinRequest, "key" | "formerKey">> {
+export function studentKeys(typedName: string, folder: string): Required<Pick<JoinRequest, "key" | "formerKey">> {
 	const machineId = attempt(() => readFileSync("/etc/machine-id", "utf8"), "");
 	const token = loadToken(folder) || `${hostname()} ${process.cwd()}`;
+	const name = firstSpelling(typedName, folder);
 	return { key: hash([token, machineId, name]), formerKey: versionOneKey(name) };
 }
 
@@ -28,6 +30,15 @@ function loadToken(folder: string): string {
 	attempt(() => mkdirSync(folder, { recursive: true, mode: OWNER_ONLY_FOLDER }), undefined);
 	attempt(() => writeFileSync(file, `${randomUUID()}\n`, { flag: "wx", mode: 0o600 }), undefined);
 	return attempt(() => readFileSync(file, "utf8").trim(), "");
+}
+
+/** Returns the name as it was first typed in this folder, so that "ada" gets the key of "Ada". */
+function firstSpelling(name: string, folder: string): string {
+	const file = join(folder, "student-names");
+	const names = attempt(() => readFileSync(file, "utf8").split("\n"), []);
+	const known = names.find((each) => foldName(each) === foldName(name));
+	if (known === undefined) attempt(() => appendFileSync(file, `${name}\n`), undefined);
+	return known ?? name;
 }
 
 /** Computes a student's key in the old format, a hash of the machine's name and addresses. */

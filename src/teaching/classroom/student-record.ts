@@ -1,6 +1,5 @@
 // What a class remembers about each student. This is the format of class.json: fields may be added, but never renamed
 // or removed.
-import type { Find } from "../../status/merge-finds.ts";
 import * as s from "../../common/lenient.ts";
 import { countRequired } from "../exercise/rules.ts";
 
@@ -25,6 +24,8 @@ const RECORD = s.object({
 	passed: s.list(s.number()),
 	/** How the student's program exited, with its last output; "" if it has not. */
 	ended: s.text(),
+	/** The exponents of the primes that the student's node has found, in ascending order. */
+	primes: s.list(s.number()),
 });
 
 export type StudentRecord = s.Parsed<typeof RECORD>;
@@ -46,7 +47,6 @@ export function updateBest(record: StudentRecord, rules: boolean[]): void {
 	if (record.furthest.length === 0 || lead > 0) record.furthest = rules;
 }
 
-export interface ClassData {
-	readonly records: readonly StudentRecord[];
-	readonly finds: readonly Find[];
+export function addPrime(record: StudentRecord, exponent: number): void {
+	record.primes = [...new Set([...record.primes, exponent])].toSorted((a, b) => a - b);
 }

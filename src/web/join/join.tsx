@@ -3,6 +3,7 @@
 // their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { attempt } from "../../common/attempt.ts";
 import { MAX_NAME_LENGTH, visitorName } from "../../common/visitor-name.ts";
 import { keepFocus } from "../common/keep-focus.ts";
 import { surviveTranslation } from "../common/translation.ts";
@@ -14,6 +15,8 @@ import "./join.css";
 const HAS_WEBASSEMBLY = "WebAssembly" in globalThis;
 const NO_WEBASSEMBLY =
 	"A node needs WebAssembly, which this browser has turned off. On an iPhone, Lockdown Mode does that.";
+/** The key under which the browser remembers the latest name, to offer it at the next visit. */
+const NAME_KEY = "gimps-node name";
 const nameFromUrl = visitorName(location.search) ?? "";
 
 function App() {
@@ -23,6 +26,7 @@ function App() {
 	const join = async (name: string): Promise<void> => {
 		setError("");
 		setJoining(true);
+		attempt(() => localStorage.setItem(NAME_KEY, name), undefined);
 
 		try {
 			const [network, kernel] = await Promise.all([
@@ -54,7 +58,7 @@ interface WelcomeProps {
 }
 
 function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
-	const [name, setName] = useState(nameFromUrl);
+	const [name, setName] = useState(nameFromUrl || (attempt(() => localStorage.getItem(NAME_KEY), null) ?? ""));
 	const onInput = (event: { currentTarget: HTMLInputElement }): void => setName(event.currentTarget.value);
 	const submit = (event: Event): void => {
 		event.preventDefault();

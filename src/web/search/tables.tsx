@@ -40,9 +40,16 @@ export function membersOf(reporter: ShownState, now: number | null): OverviewTab
 	return { ...table, rows };
 }
 
+/** The members' totals from a stopped node, without what they were doing at the time. */
+export function lastMembersOf(reporter: ShownState): OverviewTable {
+	const table = memberTable(reporter, null);
+	const totals = (cells: readonly string[]): string[] => cells.toSpliced(1, 1).slice(0, -1);
+	return { ...table, columns: totals(table.columns), rows: table.rows.map(({ cells }) => ({ cells: totals(cells) })) };
+}
+
 export function resultTable(): OverviewTable {
-	const results = network.nodes.flatMap(({ name, state }) =>
-		(state?.hunt?.results ?? []).map((result) => ({ ...result, name })),
+	const results = [...network.states, ...network.stoppedStates].flatMap(({ label, hunt }) =>
+		(hunt?.results ?? []).map((result) => ({ ...result, name: label })),
 	);
 	const latest = results.toSorted((a, b) => b.timestamp - a.timestamp).slice(0, LATEST_RESULTS);
 	const rows = latest.map((result) => ({ cells: [...resultRow(result).cells, result.name] }));

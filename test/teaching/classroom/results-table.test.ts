@@ -18,7 +18,7 @@ test("a table with accents begins with a byte-order mark, and counts the rules o
 		},
 		parseRecord({ name: "ben" }),
 	];
-	expect(formatResults({ records, finds: [] }, ";").split("\r\n")).toEqual([
+	expect(formatResults(records, ";").split("\r\n")).toEqual([
 		"\uFEFFname;node;level passed;levels passed at;next rule;primes found;rules passed;best result;challenge score;finished;required rules;bonus rules",
 		'"Zo\u00eb; B";7;0;;ttl \u2212 1;;2 of 3;3 of 3;640;no;3 of 8;0',
 		"ben;0;0;;;;;level 0;;;;",
@@ -30,7 +30,7 @@ test("a finished student differs from one with as many rules, of which one is th
 	const without = (missing: number) => Array.from({ length: 9 }, (_, index) => index !== missing);
 	const [unfinished, finished] = [without(3), without(8)];
 	const records = [unfinished, finished].map((rules) => parseRecord({ best: unfinished, rules }));
-	expect(formatResults({ records, finds: [] }, ",")).toMatch(/,no,7 of 8,1\r\n.*,yes,8 of 8,0\r\n$/);
+	expect(formatResults(records, ",")).toMatch(/,no,7 of 8,1\r\n.*,yes,8 of 8,0\r\n$/);
 });
 
 test("the best result has the most rules of any kind, and the last columns have the most required rules", () => {
@@ -40,7 +40,7 @@ test("the best result has the most rules of any kind, and the last columns have 
 	for (const rules of [withHardMode, finished, [false]]) recordResult(record, { rules }, 0);
 
 	const records = [record, parseRecord(JSON.parse(JSON.stringify(record)))];
-	const rows = formatResults({ records, finds: [] }, ",").split("\r\n").slice(1, -1);
+	const rows = formatResults(records, ",").split("\r\n").slice(1, -1);
 	expect(rows).toEqual(records.map(() => ",0,0,,,,0 of 1,10 of 12,,yes,8 of 8,0"));
 });
 
@@ -48,9 +48,7 @@ test("no text of a student starts a formula, whichever separator the spreadsheet
 	const text = fc.string({ unit: fc.constantFrom(...Array.from('=+-@;,"\t\n a1')) });
 	await fc.assert(
 		fc.property(text, text, fc.constantFrom(",", ";"), (name, next, separator) => {
-			const cells = formatResults({ records: [{ ...parseRecord({ name }), next }], finds: [] }, separator).split(
-				/[,;\t\r\n]/,
-			);
+			const cells = formatResults([{ ...parseRecord({ name }), next }], separator).split(/[,;\t\r\n]/);
 			expect(cells.filter((cell) => /^[ "]*[=+\-@]/.test(cell))).toEqual([]);
 		}),
 	);

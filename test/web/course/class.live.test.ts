@@ -17,6 +17,9 @@ import { until } from "../../helpers/until.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../browser.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
+const PHONE = { viewport: { width: 390, height: 800 } };
+const OLD_STORAGE = new URL("../../old-data/854f596b-class/local-storage.json", import.meta.url);
+
 describe("a class in browsers", skipFor(noBrowser), () => {
 	let folder: string;
 	let teacher: DaemonProcess;
@@ -28,6 +31,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		(await (await fetch(`http://127.0.0.1:${http}/${path}`)).json()) as T;
 	const student = async (name: string): Promise<Student | undefined> =>
 		(await getJson<ClusterState>("cluster")).lesson?.students.find((one) => one.name === name);
+	const results = (): Promise<string> => readFile(join(folder, "results.csv"), "utf8");
 	const write = (page: Page, code: string): Promise<void> => page.getByRole("textbox", { name: "respond" }).fill(code);
 
 	const start = async () => {
@@ -77,7 +81,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 			});
 
 			const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`);
-			await projector.getByRole("heading", { name: "0 of 2 have" }).waitFor();
+			await projector.getByRole("heading", { name: "Nobody has found a prime yet" }).waitFor();
 			await write(anna.page, solutionOf("js"));
 			const bensNode = (await student("Ben"))!.id;
 			await until("a prime has come to Ben's untouched function", async () =>
@@ -111,7 +115,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 			await projector.locator(".ranking", { hasText: /Anna: \d/ }).waitFor();
 
 			await teacher.end("SIGTERM");
-			expect(await readFile(join(folder, "results.csv"), "utf8")).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
+			expect(await results()).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
 			teacher = new DaemonProcess(["class", ...options]);
 			for (const [name, id] of Object.entries(ids)) {
 				await until(`${name} is back with the same number`, async () => {
@@ -152,13 +156,84 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		await Promise.all(browser.contexts().map((context) => context.close()));
 	});
 
+	test(
+		"each student of a shared browser has one record, which outlasts the class's ports",
+		{ tags: "long" },
+		async () => {
+			await stop();
+			await start();
+			const { page, problems } = await openPage(browser, `http://127.0.0.1:${visitors}/`, PHONE);
+			const joinAs = async (name: string): Promise<string> => {
+				await page.goto(`http://127.0.0.1:${visitors}/`);
+				const offered = await page.getByLabel("Your name").inputValue();
+				await page.getByLabel("Your name").fill(name);
+				await page.getByRole("button", { name: "Join" }).click();
+				return offered;
+			};
+			const status = (text: string) => page.locator(".student-status", { hasText: text }).waitFor();
+			const draft = () => page.getByRole("textbox", { name: "respond" }).inputValue();
+
+			// Ada has a finished draft of 2.0.0, and a score that the class has not received.
+			const stored = JSON.parse(await readFile(OLD_STORAGE, "utf8")) as Record<string, string>;
+			const drafts = JSON.parse(stored["gimps-node respond"]!) as { js: string };
+			stored["gimps-node respond"] = JSON.stringify({ ...drafts, best: 812 });
+			await page.evaluate(`Object.assign(localStorage, ${JSON.stringify(stored)})`);
+			await joinAs("Ada");
+			expect(await draft()).toBe(drafts.js);
+			await expect.poll(() => student("Ada")).toMatchObject({ level: 7, score: 812 });
+			await until("Ada has found a prime", async () => (await results()).includes("2^3 - 1"));
+
+			await page.getByRole("button", { name: "Python" }).click();
+			await status("runs another version of your function");
+			await page.reload();
+			await status("your function runs node");
+			expect(await student("Ada")).toMatchObject({ level: 7 });
+
+			for (let visit = 0; visit < 2; visit++) {
+				await page.getByRole("link", { name: "See the class" }).click();
+				await page.getByText("The class has").waitFor();
+				await page.getByRole("button", { name: "Simulation" }).click();
+			}
+
+			expect(await joinAs("Ben")).toBe("Ada");
+			expect(await draft()).toBe(startOf("exercise", "js"));
+			await write(page, "export default function respond( {");
+			await page.reload();
+			await status("is waiting for a function that runs");
+			expect(await student("Ben")).toMatchObject({ level: 0, score: 0 });
+
+			await joinAs("ada");
+			await status("Ada: your function runs node");
+			await page.goto("about:blank");
+
+			await teacher.end("SIGTERM");
+			teacher = new DaemonProcess(["class", ...options]);
+			await until("the class is open", () => student("Ada"));
+			const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`);
+			await projector.locator(".caption", { hasText: "Ada found" }).waitFor();
+
+			await teacher.end("SIGTERM");
+			teacher = new DaemonProcess(["class", ...options.with(1, String(await freePorts(PORT_OFFSET + 3)))]);
+			await until("the class is open", () => student("Ada"));
+			await joinAs("Ben");
+			await status("is waiting for a function that runs");
+			projector.on("dialog", (dialog) => void dialog.accept());
+			await projector.getByRole("button", { name: "Remove Ben" }).press("Enter");
+			await status("The teacher has removed you");
+			await expect.poll(() => projector.innerText("body")).not.toMatch(/Ben|starting/);
+			await expect.poll(results).toMatch(/^name,.*\r\nAda,\d+,7,.*2\^3 - 1.*\r\n$/);
+			expect(problems).toEqual([]);
+			await Promise.all(browser.contexts().map((context) => context.close()));
+		},
+	);
+
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
 		const socket = connect(Number(options.at(options.indexOf("--port") + 1)), "127.0.0.1");
 		sendMessage(socket, { type: "joins", name: "Emil", key: "1" });
 		await until("he has joined", () => student("Emil"));
 		sendMessage(socket, { type: "ends", words: `KeyError: ${"long".repeat(50)}` });
 
-		const { page } = await openPage(browser, `http://127.0.0.1:${http}/`, { viewport: { width: 390, height: 800 } });
+		const { page } = await openPage(browser, `http://127.0.0.1:${http}/`, PHONE);
 		await page.getByText("KeyError").waitFor();
 		expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
 		expect(await accessibilityViolations(page)).toEqual([]);

@@ -4,6 +4,7 @@
 import { isFinishedList, REQUIRED_RULES } from "../../../teaching/exercise/rules.ts";
 import { formatInt, plural, timeSince, truncate } from "../../common/format.ts";
 import { classes } from "../../common/ui.tsx";
+import { useCommands } from "../../model/commands.ts";
 import type { ShownStudent } from "../../model/network.ts";
 
 /** How many levels of `gimps-node judge` are run in a class. */
@@ -126,6 +127,10 @@ function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; re
 	const passed = `${ticks.filter(Boolean).length} of ${ticks.length} ${rules.length > 0 ? "rules" : "levels"}`;
 	const description = `${passed}; ${describeProgress(student)}`;
 	const current = isInGroup ? currentStep(student) : -1;
+	const { send } = useCommands();
+	const remove = (): void => {
+		if (confirm(`Remove ${name} from the class, and from results.csv?`)) void send(`cluster/remove/${id}`);
+	};
 	return (
 		<li class={condition} title={`${name}, node ${id}: ${description}`}>
 			<span class={classes("ticks", rules.length === 0 && "levels")} role="img" aria-label={description}>
@@ -134,6 +139,9 @@ function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; re
 				))}
 			</span>
 			<span class="name">{name}</span>
+			<button class="remove" aria-label={`Remove ${name}`} onClick={remove}>
+				{"\u00d7"}
+			</button>
 		</li>
 	);
 }

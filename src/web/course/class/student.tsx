@@ -1,17 +1,20 @@
 // The exercise page during a class, where a student writes the function `respond`. Each version that can be run is also
-// given to their real node in the class's network.
+// given to their real node in the class's network, unless the student only looks at one that is worse.
 import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../../common/ui.tsx";
 import { Moved } from "../../join/stopped.tsx";
+import { drafts } from "../exercise/drafts.ts";
 import { Exercise } from "../exercise/exercise.tsx";
+import type { Result } from "../../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../../teaching/exercise/functions.ts";
 import { loadInterpreter } from "../exercise/python-files.ts";
+import type { Attempt } from "../exercise/runner.ts";
 import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";
 import "./student.css";
 
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
-	const node = useMemo(() => new StudentNode(name, kernel), []);
+	const node = useMemo(() => joinClass(name, kernel), []);
 	node.onChange = useRedraw();
 	// A visit always starts with the exercise. The student's node keeps running the exercise's function during the
 	// challenge.
@@ -33,25 +36,45 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 			isClass
 			classNetwork={<StudentNetwork id={node.id} />}
 			onFailure={(reason) => node.reportFailure(reason)}
-			onResult={({ grade }, { code, language }) =>
-				void loadInterpreter(language).then((python) => node.setFunction({ code, python, grade }))
-			}
+			onResult={(result, attempt) => void giveToNode(node, result, attempt)}
 		/>
 	);
 }
 
+function joinClass(name: string, kernel: ArrayBuffer): StudentNode {
+	drafts.openFor(name);
+	const node = new StudentNode(name, kernel);
+	// The class may have been down when the student made this score.
+	if (drafts.bestScore !== null) node.reportScore(drafts.bestScore);
+	return node;
+}
+
+async function giveToNode(node: StudentNode, { grade }: Result, { code, language }: Attempt): Promise<void> {
+	if (drafts.isBrowsing && node.passesMoreThan(grade)) return node.keepFunction();
+
+	drafts.noteRunning(language);
+	node.setFunction({ code, python: await loadInterpreter(language), grade });
+}
+
+/** The words that follow the student's name. */
+function describeNode({ id, isConnected, isRefused, isRunning, runsShownCode }: StudentNode): string {
+	if (isRefused) return " is not in the class.";
+	if (id === null) return " is joining the class.";
+	if (!isRunning) return isConnected ? `: node ${id} is waiting for a function that runs.` : ":";
+	return runsShownCode ? `: your function runs node ${id}.` : `: node ${id} runs another version of your function.`;
+}
+
 function Status({ node }: { readonly node: StudentNode }) {
-	let problem = node.error === "" ? "" : `But ${node.error}.`;
+	let problem = node.error === "" ? "" : `${node.error[0]!.toUpperCase()}${node.error.slice(1)}.`;
 	// Remind the student to save: browsers store drafts per origin, so they are not available at a new class address.
-	if (node.id !== null && !node.isConnected) {
+	if (node.id !== null && !node.isConnected && !node.isRefused) {
 		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}
 	return (
 		<p class="student-status soft">
 			<span role="status">
 				<b>{node.shownName}</b>
-				{node.id === null ? " is joining the class." : `: your function runs node ${node.id}.`}{" "}
-				<span class="bad">{problem}</span>
+				{describeNode(node)} <span class="bad">{problem}</span>
 			</span>
 			<a href="#class">See the class</a>
 		</p>

@@ -1,8 +1,10 @@
 // Stores the code that the visitor has written on the exercise page: one draft for each task and language, kept in
 // localStorage. No action on the page destroys a draft. Choosing sample code (an "example") only hides the draft. If
 // the visitor then edits the example, the draft is "set aside" in a list of earlier drafts. Open tabs pick up each
-// other's edits; a tab that missed an edit sets the other tab's draft aside before saving its own.
+// other's edits; a tab that missed an edit sets the other tab's draft aside before saving its own. In a class, each
+// student who uses the browser has separate drafts.
 import { attempt } from "../../../common/attempt.ts";
+import { foldName } from "../../../common/visitor-name.ts";
 import { examplesOf, startOf, type Task } from "../../../teaching/exercise/functions.ts";
 import type { Language } from "../../../teaching/exercise/languages.ts";
 
@@ -12,6 +14,8 @@ type Slot = Language | `challenge ${Language}`;
 interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 	/** The language that the visitor used last. */
 	readonly language?: Language;
+	/** In a class, the language of the function that the student's node runs. */
+	readonly running?: Language;
 	readonly earlier?: readonly EarlierDraft[];
 	/** The visitor's best score in the challenge, in messages per prime (lower is better). */
 	readonly best?: number;
@@ -30,14 +34,19 @@ interface TextStorage {
 }
 
 const STORAGE_KEY = "gimps-node respond";
+/** The key of the name of the student who owns the drafts at STORAGE_KEY: the first to join a class in this browser. */
+const OWNER_KEY = "gimps-node respond owner";
 
 export class Drafts {
 	readonly #storage: () => TextStorage;
+	#key = STORAGE_KEY;
 	#stored: Stored;
 	/** What the storage contained when this tab last read or wrote it. */
 	#synced: Stored;
 	/** True if the browser refused to store the latest change. */
 	isUnsaved = false;
+	/** True if the visitor has opened another language or an example, and has not edited it. */
+	isBrowsing = false;
 	/** The examples that are shown in place of drafts. They are not saved. */
 	readonly #examples = new Map<Slot, string>();
 
@@ -45,6 +54,21 @@ export class Drafts {
 	constructor(storage: () => TextStorage) {
 		this.#storage = storage;
 		this.#stored = this.#synced = this.#read();
+	}
+
+	/** Switches to the drafts of a student in a class, and to the language that the student's node ran last. */
+	openFor(name: string): void {
+		const student = foldName(name);
+		const owner = attempt(() => this.#storage().getItem(OWNER_KEY), null) ?? student;
+		attempt(() => this.#storage().setItem(OWNER_KEY, owner), undefined);
+
+		this.#key = owner === student ? STORAGE_KEY : `${STORAGE_KEY} of ${student}`;
+		this.#synced = this.#read();
+		this.#stored = { ...this.#synced, language: this.#synced.running ?? this.#synced.language ?? "js" };
+	}
+
+	noteRunning(running: Language): void {
+		if (running !== this.#stored.running) this.#save({ running });
 	}
 
 	/** Adopts the changes that other tabs have saved. Each tab keeps its own language. */
@@ -63,6 +87,7 @@ export class Drafts {
 	}
 
 	set language(language: Language) {
+		this.isBrowsing = true;
 		this.#save({ language });
 	}
 
@@ -97,12 +122,14 @@ export class Drafts {
 			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
 		}
 
+		this.isBrowsing = false;
 		this.#examples.delete(slot);
 		this.#save({ [slot]: code });
 	}
 
 	/** Shows sample code in the editor without overwriting the visitor's draft. Pass null to show the draft again. */
 	show(task: Task, example: string | null): void {
+		this.isBrowsing = true;
 		if (example === null) this.#examples.delete(this.#slot(task));
 		else this.#examples.set(this.#slot(task), example);
 	}
@@ -136,14 +163,14 @@ export class Drafts {
 	}
 
 	#read(): Stored {
-		return attempt(() => ({ ...(JSON.parse(this.#storage().getItem(STORAGE_KEY) ?? "{}") as Stored) }), {});
+		return attempt(() => ({ ...(JSON.parse(this.#storage().getItem(this.#key) ?? "{}") as Stored) }), {});
 	}
 
 	#save(changes: Stored): void {
 		this.#stored = { ...this.#stored, ...changes };
 		try {
 			// Merge with what is stored now, since another tab may have saved its own draft in the meantime.
-			this.#storage().setItem(STORAGE_KEY, JSON.stringify({ ...this.#stored, ...this.#read(), ...changes }));
+			this.#storage().setItem(this.#key, JSON.stringify({ ...this.#stored, ...this.#read(), ...changes }));
 			this.#synced = { ...this.#synced, ...changes };
 			this.isUnsaved = false;
 		} catch {
