@@ -45,7 +45,7 @@ export class Drafts {
 	#synced: Stored;
 	/** True if the browser refused to store the latest change. */
 	isUnsaved = false;
-	/** True if the visitor has opened another language or an example, and has not edited it. */
+	/** True if the visitor has opened another language or an example since last editing the exercise. */
 	isBrowsing = false;
 	/** The examples that are shown in place of drafts. They are not saved. */
 	readonly #examples = new Map<Slot, string>();
@@ -122,7 +122,7 @@ export class Drafts {
 			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
 		}
 
-		this.isBrowsing = false;
+		if (task === "exercise") this.isBrowsing = false;
 		this.#examples.delete(slot);
 		this.#save({ [slot]: code });
 	}
