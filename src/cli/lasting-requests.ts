@@ -1,13 +1,14 @@
 // Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job that is
 // queued in Slurm or unreachable gets a marker file, which it reads when it next starts. `resume` and `leave --undo`
 // also delete the marker file of a stopped node.
-import { type Answer, refuse, say } from "../control/channel.ts";
-import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
+import { type Answer, refuse, type Request, say } from "../control/channel.ts";
+import { hasMarker, type Marker, pauseLines, setMarker } from "../control/markers.ts";
 import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
 import { type Job, lastJobIn, storeJob } from "../control/slurm-queue.ts";
+import { formatTime } from "../status/describe/overview-parts.ts";
 import { ask, labelled, type Selection } from "./local-nodes.ts";
 
-type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };
+type LastingRequest = Extract<Request, { readonly command: "pause" | "resume" | "leave" }>;
 
 interface MarkerChange {
 	readonly marker: Marker;
@@ -88,9 +89,11 @@ async function deliverTo(occupant: Occupant, request: LastingRequest, change: Ma
 		situation = answer.lines.join("; ");
 	}
 
-	const refusal = setMarker(folder, change.marker, change.isSet);
+	const forMs = "forMs" in request ? request.forMs : undefined;
+	const refusal = setMarker(folder, change.marker, change.isSet, pauseLines(forMs));
 	if (refusal !== undefined) return refuse(`${situation}; ${refusal}`);
 
 	if (job !== undefined && lastJobIn(folder) === undefined) storeJob(folder, job);
-	return say(`${situation}; the next time it starts, it ${change.effect}`);
+	const effect = forMs === undefined ? change.effect : `is paused until ${formatTime((Date.now() + forMs) / 1_000)}`;
+	return say(`${situation}; the next time it starts, it ${effect}`);
 }

@@ -20,6 +20,16 @@ export function integer(
 	return number(/^-?\d+$/, description, (value) => Number.isInteger(value) && value >= min && value <= max);
 }
 
+/** Like integer(), but also accepts an exponent as this program prints it: M760117, or 760,117. */
+export function exponent(min: number, max: number): Parser<number> {
+	const read = integer(min, max);
+	return parser(read.type, (given) => read(typeof given === "string" ? plainExponent(given) : given));
+}
+
+export function plainExponent(text: string): string {
+	return /^M?(\d+|\d{1,3}(,\d{3})+)$/i.test(text) ? text.replaceAll(/\D/g, "") : text;
+}
+
 export function decimal(min: number, max: number, description = `a number from ${min} to ${max}`): Parser<number> {
 	return number(/^-?(\d+|\d*\.\d+)$/, description, (value) => value >= min && value <= max);
 }

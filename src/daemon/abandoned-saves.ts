@@ -46,21 +46,24 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 	for (const exponent of begunExponents(path)) {
 		if (!mayBeLong({ exponent })) continue;
 		const done = shares.get(exponent) ?? 0;
-		if (done < 1 || isRunning(occupant) || !(await isFinished(path, exponent))) tests.set(exponent, done);
+		if (isRunning(occupant) || !(await hasEnded(path, exponent, done))) tests.set(exponent, done);
 	}
 
 	return { ...occupant, tests };
 }
 
 /**
- * Whether nothing remains to be done after a test's last iteration. Only the database knows, because the files of a
- * prime are kept both before and after its confirmation.
+ * Whether a restart would not resume the test, because it was dropped or nothing remains after its last iteration. Only
+ * the database knows, because the files of a prime are kept both before and after its confirmation.
  */
-async function isFinished(folder: string, exponent: number): Promise<boolean> {
+async function hasEnded(folder: string, exponent: number, done: number): Promise<boolean> {
 	const { DatabaseReader } = await import("../storage/reader.ts");
 	try {
 		using reader = new DatabaseReader(folder);
 		const { agenda, primes } = reader.values();
+		if (agenda?.dropped?.includes(exponent) === true) return true;
+		if (done < 1) return false;
+
 		const isThis = (each: { readonly exponent: number }): boolean => each.exponent === exponent;
 		if (agenda?.tests.some((test) => isThis(test) && test.reason === "confirmation") === true) return false;
 		return primes.some(isThis) || reader.batches({ from: exponent, to: exponent }).flatMap(recordsOf).some(isThis);

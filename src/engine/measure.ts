@@ -75,8 +75,9 @@ async function runProcess(
 		detached,
 		env: childEnvironment(),
 		execArgv: [...BENCH_FLAGS],
-		stdio: ["ignore", "ignore", "inherit", "ipc"],
+		stdio: ["ignore", "ignore", "pipe", "ipc"],
 	});
+	child.stderr?.on("data", (text: Buffer) => process.stderr.write(text));
 	// A failed fork has no pid, and is reported by the "error" event.
 	if (child.pid === undefined) await once(child, "spawn");
 

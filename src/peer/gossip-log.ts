@@ -174,8 +174,8 @@ export class GossipLog {
 
 	#summarize(nextInMs: number): void {
 		const { log, clock, status } = this.#dependencies;
-		const { largest, peers } = status();
-		const ids = peers.map(({ id }) => id).toSorted((a, b) => a - b);
+		const { largest, peers, assumedPeers } = status();
+		const ids = peers.flatMap(({ id }) => (assumedPeers.includes(id) ? [] : id)).toSorted((a, b) => a - b);
 		log("summary", {
 			exponent: largest.exponent,
 			finder: largest.exponent === 2 ? null : largest.finder,

@@ -37,6 +37,7 @@ it.for([
 	["a finished brief test", false, save(3_631, 3_629), {}],
 	["an unfinished brief test", false, save(23_719, 100), {}],
 	["an unfinished long test", true, save(LONG, 100), {}],
+	["a dropped test", false, save(LONG, 100), { agenda: { ...CONFIRMING.agenda!, tests: [], dropped: [LONG] } }],
 	["a long test that is being factored", true, factoring, {}],
 	["a prime that is not published yet", true, save(LONG, LONG - 2), {}],
 	["a published prime that awaits its confirmation", true, save(LONG, LONG - 2), CONFIRMING],

@@ -83,6 +83,7 @@ it(
 					isCompositeHere: () => false,
 					triedElsewhere: () => undefined,
 					onResidue: () => {},
+					onLongTest: () => {},
 					feed,
 					onFailure,
 				}).test(9_689);

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { DATA_DIR } from "../../control/work-files.ts";
 import { parseOption, UsageError } from "../../options/reading.ts";
-import { integer } from "../../options/values.ts";
+import { exponent as exponentBetween } from "../../options/values.ts";
 import type { Answer } from "../../control/channel.ts";
 import { hasMarker } from "../../control/markers.ts";
 import { savedShares } from "../../engine/saved-work.ts";
@@ -77,10 +77,7 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 		const selection = await select(config);
 		if (takesOver && !/^M?[\d,]+$/i.test(text)) return report(selection, await takeOver(selection, text));
 
-		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
-			source: "exponent",
-			text: text.replace(/^M|,/gi, ""),
-		});
+		const exponent = parseOption(exponentBetween(2, LARGEST_EXPONENT), { source: "exponent", text });
 		if (takesOver) return report(selection, await takeOver(selection, exponent));
 
 		const isAnyRunning = selection.runningNodes.length > 0;

@@ -1,5 +1,6 @@
 // The `bench` command: measures how fast this machine squares large numbers, which is nearly all the work of a test,
 // and how fast it tries factors. Prints a table or JSON on stdout, and stores nothing.
+import { plainExponent } from "../../common/parsers.ts";
 import { availableParallelism, cpus } from "node:os";
 import { plural } from "../../common/plural.ts";
 import { SHARED_OPTIONS } from "../../options/options.ts";
@@ -74,7 +75,7 @@ function parseExponents(text: string): number[] {
 	const exponents = text
 		.trim()
 		.split(/[\s,]+/)
-		.map(Number);
+		.map((word) => Number(plainExponent(word)));
 	const isValid = (p: number): boolean =>
 		Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
 	if (!exponents.every(isValid)) {

@@ -2,6 +2,7 @@
 // (check the proof that a PRP test was done correctly), and certify (do the squarings that GIMPS's server needs to
 // verify such a proof). Each prints its result as a GIMPS JSON line on stdout, and progress on stderr. All but verify
 // write save files, from which the same command resumes after an interruption.
+import { plainExponent } from "../../common/parsers.ts";
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
@@ -163,7 +164,8 @@ function testSentence(result: TestResult): string {
 }
 
 /** Parses an exponent argument. Throws UsageError unless it is a prime of at least 3. */
-function parseExponent(text: string): number {
+function parseExponent(given: string): number {
+	const text = plainExponent(given);
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
 	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; tests start at exponent 3");

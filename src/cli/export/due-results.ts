@@ -10,7 +10,7 @@ import { MIN_USEFUL_EXPONENT } from "../../gimps/primenet-rules.ts";
 import { isRefused, REPORTED_FILE } from "../../gimps/reported.ts";
 import { exponentOf, identityOfRecord } from "../../gimps/result-identity.ts";
 import { uploadState } from "../../gimps/upload-state.ts";
-import { report as log } from "../messages.ts";
+import { report as log } from "../../platform/messages.ts";
 import type { Credit } from "../work/credit.ts";
 import { type HuntResults, readHuntResults } from "./hunt-results.ts";
 import { computerOf, MembersExport } from "./members-export.ts";

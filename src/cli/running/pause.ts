@@ -2,8 +2,11 @@
 // For `work` and for queued jobs, a marker file also applies it at the next start.
 import { join } from "node:path";
 import { type Answer, hasChannel, say } from "../../control/channel.ts";
-import { hasMarker, setMarker } from "../../control/markers.ts";
+import { hasMarker, pauseLines, setMarker } from "../../control/markers.ts";
+import { parseOption } from "../../options/reading.ts";
+import { duration } from "../../options/values.ts";
 import { CommandError } from "../../platform/shutdown.ts";
+import { formatTime } from "../../status/describe/overview-parts.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { type Command, defineCommand } from "../command.ts";
 import { deliver } from "../lasting-requests.ts";
@@ -20,6 +23,14 @@ function define(command: "pause" | "resume", describe: string): Command {
 	return defineCommand(options, {
 		command,
 		describe,
+		builder: (yargs) =>
+			command === "resume"
+				? yargs
+				: yargs.option("for", {
+						type: "string",
+						requiresArg: true,
+						describe: "end the pause after this time, such as 30m, 2h or 1d",
+					}),
 		examples: [
 			[`$0 ${command}`, "for the node or the work that was started in this folder"],
 			[`$0 ${command} --node 5002`, "only for the node that was started with --port 5002"],
@@ -28,20 +39,24 @@ function define(command: "pause" | "resume", describe: string): Command {
 		handler: async (config, argv) => {
 			const { dir } = config;
 			checkFolder(dir);
+			const forMs =
+				typeof argv["for"] === "string" ? parseOption(duration, { source: "--for", text: argv["for"] }) : undefined;
 
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };
 			const selection = await select(choice);
-			const answers = await deliver(selection, { command }, { includesWork: argv["data-dir"] === undefined });
+			const answers = await deliver(selection, { command, forMs }, { includesWork: argv["data-dir"] === undefined });
 			const hasNodes = answers.length > 0;
 			if (isNodeNamed && !hasNodes) throw new CommandError(describeNoNode(selection));
 
 			const hasWork = !isNodeNamed && selection.hasWork;
 			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(selection)));
-			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
+			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir, forMs));
 
 			const text = textOfAnswers(selection, answers);
-			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
+			const refusal = isNodeNamed
+				? undefined
+				: setMarker(join(dir, DATA_DIR), "paused", command === "pause", pauseLines(forMs));
 
 			// If nothing is running, the `paused` marker file is the command's only effect, so failing to set it is an error.
 			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));
@@ -55,11 +70,11 @@ function define(command: "pause" | "resume", describe: string): Command {
  * Pauses or resumes `gimps-node work`. The answer is never a refusal, because an unresponsive process finds the
  * `paused` marker file later.
  */
-async function commandWork(command: "pause" | "resume", dir: string): Promise<Answer> {
+async function commandWork(command: "pause" | "resume", dir: string, forMs?: number): Promise<Answer> {
 	const dataDir = join(dir, DATA_DIR);
 	const subject = `the GIMPS work in ${dir}`;
 	if (hasChannel(dataDir) && isInUse(dataDir)) {
-		const { lines, isRefused = false } = await ask(dataDir, { command }, subject);
+		const { lines, isRefused = false } = await ask(dataDir, { command, forMs }, subject);
 		return say(...lines, ...(isRefused ? [`the request to ${command} is pending`] : []));
 	}
 
@@ -68,7 +83,8 @@ async function commandWork(command: "pause" | "resume", dir: string): Promise<An
 	}
 
 	if (command === "pause") {
-		return say(`${subject} is not running; gimps-node work would wait there for gimps-node resume`);
+		const end = forMs === undefined ? "for gimps-node resume" : `until ${formatTime((Date.now() + forMs) / 1_000)}`;
+		return say(`${subject} is not running; gimps-node work would wait there ${end}`);
 	}
 
 	return say(`${subject} is not running, and ${hasMarker(dataDir, "paused") ? "is no longer" : "was not"} paused`);

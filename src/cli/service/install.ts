@@ -48,8 +48,8 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	storeVariables(variablesFileOf(reportFile), variables);
 	const names = Object.keys(variables).join(", ");
 	if (names !== "") print(`Copied these variables to ${variablesFileOf(reportFile)}: ${names}.`);
-	// Make the definition file private if it contains an --on-prime command, which may include a secret token.
-	const mode = command.some((argument) => argument.startsWith("--on-prime=")) ? OWNER_ONLY : 0o644;
+	// Make the definition file private if it contains a command for alerts, which may include a secret token.
+	const mode = command.some((argument) => /^--on-(prime|warning)=/.test(argument)) ? OWNER_ONLY : 0o644;
 	writeAtomicallySync(definitionFile, Buffer.from(definition, manager.encoding), { mode });
 	print(`Wrote ${definitionFile}:\n\n${definition.trim()}\n\nWaiting for the service to start.`);
 	manager.register();

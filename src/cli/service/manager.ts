@@ -48,6 +48,8 @@ export interface ServiceManager {
 	findStartProblem?(): string | undefined;
 	/** The service's process id: 0 if it is not running, undefined if the system does not report it. */
 	mainPid?(): number | undefined;
+	/** Whether the manager is about to start the service again. */
+	isRestarting?(): boolean;
 	/** Lowers the service's CPU priority. Called by the service itself once it has started. */
 	lowerPriority?(): void;
 }

@@ -108,6 +108,8 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			return `It runs only while you are logged in. To start it at boot, run: ${ENABLE_LINGER} ${uid}`;
 		},
 		findStartProblem,
+		isRestarting: () =>
+			attempt(() => systemctl("show", "--value", "--property=ActiveState", unit), "") === "activating",
 		mainPid() {
 			const main = attempt(() => systemctl("show", "--value", "--property=MainPID", unit), "");
 			return main === "" ? undefined : Number(main);

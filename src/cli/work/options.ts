@@ -3,7 +3,7 @@ import { CORES_OPTION } from "../../options/cores.ts";
 import { SHARED_OPTIONS } from "../../options/options.ts";
 import { PAUSE_OPTIONS } from "../../options/pauses.ts";
 import { flagOption, optionGroup } from "../../options/reading.ts";
-import { integer, nodeName, path, shellCommand, workerCount } from "../../options/values.ts";
+import { exponent, nodeName, path, shellCommand, workerCount } from "../../options/values.ts";
 import { MAX_FACTORED_EXPONENT } from "../../engine/limits.ts";
 import { PROOF_OPTIONS } from "../computing/proof-choice.ts";
 
@@ -30,6 +30,10 @@ export const WORK_OPTIONS = {
 			help: "shell command to run when a test finds a Mersenne prime; the exponent is passed in GIMPS_EXPONENT",
 			read: shellCommand,
 		},
+		"on-warning": {
+			help: "shell command to run once when a warning of status has lasted; GIMPS_WARNING holds its sentence, and GIMPS_WARNING_KIND its kind",
+			read: shellCommand,
+		},
 		status: { help: "write progress to this JSON file every 5 seconds", read: path },
 		metrics: { help: "write Prometheus metrics to this .prom file every 5 seconds, for node_exporter", read: path },
 	}),
@@ -38,7 +42,7 @@ export const WORK_OPTIONS = {
 		autoprimenet: { help: "path to autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
 		"give-back": {
 			help: "return the assignment for this exponent to the server and exit",
-			read: integer(3, MAX_FACTORED_EXPONENT),
+			read: exponent(3, MAX_FACTORED_EXPONENT),
 		},
 		workpref: {
 			help: "with --primenet: type of work to fetch, such as 150 (first-time PRP tests), 151 (double checks), 153 (100-million-digit numbers), 160 (cofactors) or 4 (P-1)",

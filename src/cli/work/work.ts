@@ -4,10 +4,10 @@
 import { join, resolve } from "node:path";
 import { scaleTiming } from "../../common/scale-timing.ts";
 import { type Config, UsageError } from "../../options/reading.ts";
+import { runOnPrime, WarningAlerts } from "../../control/alerts.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
 import { createPauses } from "../../control/pauses.ts";
 import { noteJob } from "../../control/slurm-queue.ts";
-import { runOnPrime } from "../../daemon/compute/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower, MIN_ACCEPTED_POWER } from "../../engine/proof-power.ts";
 import type { Patience } from "../../engine/proof-space.ts";
@@ -240,7 +240,7 @@ async function work(
 				return refuse("gimps-node work only supports pause, resume and leave");
 			}
 
-			const obeying = pauses.obey(command);
+			const obeying = pauses.obey(command, request.forMs);
 			writeStatus(true);
 			const outcome = await obeying;
 
@@ -275,6 +275,18 @@ async function work(
 		failures: problems.failures,
 		log,
 	});
+	const alerts = new WarningAlerts({
+		command: config["on-warning"],
+		folder: dataDir,
+		timerScale: config.timerScale,
+		read: () => {
+			const { warnings, warningCounts, waitingForDisk: waiting } = writeStatus(true);
+			const ofDisk = waiting.map((exponent) => `M${exponent} needs more disk space to continue.`);
+			return { texts: [...warnings, ...ofDisk], counts: { ...warningCounts, proof_disk_full: ofDisk.length } };
+		},
+		onFailure: (reason) => log(`--on-warning failed: ${reason}`),
+	});
+	alerts.start();
 
 	// 4. Do the work.
 	try {
@@ -335,6 +347,7 @@ async function work(
 	} finally {
 		closeChannel();
 		pauses.stop();
+		alerts.stop();
 		writeStatus(false);
 		process.off("SIGUSR1", pauses.toggle);
 		await client?.close();

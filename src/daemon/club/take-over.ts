@@ -245,10 +245,14 @@ async function findActive(neighbours: readonly Neighbour[]): Promise<Occupant | 
 
 function keysCalled(name: string, machines: readonly Machine[]): Set<string> {
 	const namings = [machineNames(machines), machineLabels(machines)];
-	const called = machines.filter((machine) =>
-		namings.some((nameOf) => nameOf(machine).normalize() === name.normalize()),
-	);
-	return new Set(called.map(({ key }) => key));
+	const calledIn = (form: (text: string) => string): Machine[] =>
+		machines.filter((machine) => namings.some((nameOf) => form(nameOf(machine)) === form(name)));
+	const exact = calledIn((text) => text.normalize());
+	const similar = calledIn((text) => text.normalize().toLowerCase());
+
+	// If there are members called "ada" and "Ada", the letter case must be right.
+	const isUnambiguous = new Set(similar.map((machine) => machine.name)).size === 1;
+	return new Set((isUnambiguous ? similar : exact).map(({ key }) => key));
 }
 
 function reservationsOfOthers({ machines, shared }: ClubView): ClubView["shared"]["reservations"] {

@@ -1,6 +1,6 @@
 // Alerts a node's owner to a prime: by a warning if the prime is new, and by running --on-prime. Only what this node
 // has computed or verified counts, never the claim of a peer.
-import { spawn } from "node:child_process";
+import { runOnPrime } from "../../control/alerts.ts";
 import { isKnownMersenne } from "../../search/exponents.ts";
 import type { EventBus, EventName } from "../logging/events.ts";
 
@@ -19,22 +19,4 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 		if (isNew) events.emit("new-prime", { exponent, hint: "see docs/hunting/results.md for what to do next" });
 		runOnPrime(command, exponent, (reason) => events.emit("on-prime-failed", { exponent, reason }));
 	});
-}
-
-/** Starts the command of --on-prime, if there is one, and does not wait for it. */
-export function runOnPrime(command: string | null, exponent: number, onFailure: (reason: string) => void): void {
-	if (command === null || command === "") return;
-
-	const env = { ...process.env, GIMPS_EXPONENT: String(exponent), GIMPS_IS_NEW: String(!isKnownMersenne(exponent)) };
-	try {
-		// The command's output goes to stderr, because stdout carries the log or the results.
-		const child = spawn(command, { shell: true, env, stdio: ["ignore", 2, 2], windowsHide: true });
-		child.on("error", ({ message }) => onFailure(message));
-		child.on("exit", (code, signal) => {
-			if (code !== 0) onFailure(signal ?? `exit code ${code}`);
-		});
-		child.unref();
-	} catch (error) {
-		onFailure((error as Error).message);
-	}
 }

@@ -7,6 +7,7 @@ import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } 
 import { currentTests, describeStage, formatShare, hasEstimate } from "./running-tests.ts";
 import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
+import { describePrimeChance } from "./prime-chance.ts";
 import type { ShownState, ShownTest } from "../reading.ts";
 
 const MAX_TEST_ROWS = 16;
@@ -46,7 +47,12 @@ export function overviewOf(state: ShownState, now: number | null) {
 			title: "My exponents",
 			columns: ["Number", "Stage", "Finishes"],
 			rows: tests.slice(0, MAX_TEST_ROWS),
-			notes: withOmitted(tests.length - MAX_TEST_ROWS, "status --json lists them"),
+			notes: [
+				...withOmitted(tests.length - MAX_TEST_ROWS, "status --json lists them"),
+				...describePrimeChance(
+					hunt?.begun.filter(({ is_check, exponent }) => !is_check && !hunt.primes.includes(exponent)) ?? [],
+				),
+			],
 		},
 		results: {
 			title: "My latest results",

@@ -7,7 +7,7 @@ const LONG_TEST_SECONDS = 15;
 /** With less time to go, the total duration cannot be estimated: near its end, every test would seem long. */
 const MIN_SECONDS_TO_GO = 5;
 /** A test of an exponent this large is long on any machine, even while its duration is unknown. */
-const LONG_TEST_EXPONENT = 1_000_000;
+export const LONG_TEST_EXPONENT = 1_000_000;
 
 /**
  * Returns the running tests whose estimated total duration, to_go / (1 - done), is long enough for them to be shown.

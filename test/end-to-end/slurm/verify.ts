@@ -69,7 +69,7 @@ async function hunt(): Promise<void> {
 	const remaining = JOBS.filter((job) => job !== cancelled);
 	await loseTwoHosts(remaining);
 	setThrottle(100);
-	const isTesting = (job: number): boolean => runsOf(job).at(-1).includes("proof planned");
+	const isTesting = (job: number): boolean => runsOf(job).at(-1).includes('"msg":"searching"');
 	await step("the tests continue", () => remaining.some(isTesting));
 	await expectRestart(remaining, "a preemption", () =>
 		type("sbatch --partition=owner --nodes=2 --exclusive --output=/dev/null --wrap true"),
@@ -110,7 +110,7 @@ async function pauseAcrossTimeLimit(array: string): Promise<void> {
 		await slurm.update("PartitionName=idle State=UP Hidden=NO");
 	});
 	await step("one job continues, and the others are still paused", () =>
-		JOBS.every((job) => (job === resumed ? /"proof planned"/ : /"msg":"[^"]*paused"/).test(runsOf(job).at(-1))),
+		JOBS.every((job) => (job === resumed ? /"msg":"searching"/ : /"msg":"[^"]*paused"/).test(runsOf(job).at(-1))),
 	);
 }
 
@@ -175,9 +175,9 @@ function checkStops(): void {
 		for (const [index, run] of runs.entries()) {
 			const signalledAt = Date.parse(/^hunt\.sbatch: (\S+) saving/m.exec(run)?.[1] ?? "");
 			const stoppedAt = Date.parse(/^hunt\.sbatch: (\S+) stopped/m.exec(run)?.[1] ?? "");
-			const continued = exponentsIn(runs[index + 1] ?? "", "proof planned");
+			const continued = exponentsIn(runs[index + 1] ?? "", "searching");
 			const givenUp = exponentsIn(run, "test given up");
-			const exponent = exponentsIn(run, "proof planned").find((each) => !givenUp.includes(each));
+			const exponent = exponentsIn(run, "searching").find((each) => !givenUp.includes(each));
 
 			// A paused job has saved before the signal.
 			const isPaused = /"msg":"[^"]*paused"(?![^]*resumed")/.test(run);

@@ -53,6 +53,7 @@ describe("a node", skipFor(skipReason), () => {
 
 		chmodSync(folder, 0o700);
 		expect(await run(USER + 1, "status")).toMatch(/^1 .*belongs to another user/);
+		expect(await run(USER + 1, "resume")).toMatch(/^1 .*belongs to another user/);
 		expect(await run(0, "resume")).toBe("0 the node continues\n");
 	});
 

@@ -1,0 +1,104 @@
+// What the owner of a node that runs for months relies on: alerts, a log that is all JSON, and commands typed by habit.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import type { TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
+
+const WITH_STDERR = { program: ["sh", "-c", 'exec "$@" >> all.log 2>&1', "sh", process.execPath, CLI] } as const;
+const textOf = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
+/** Throws if a complete line is not JSON. */
+const recordsIn = (cwd: string) =>
+	textOf(join(cwd, "all.log"))
+		.split("\n")
+		.slice(0, -1)
+		.map((line) => JSON.parse(line));
+
+async function finished(bed: TestBed, cwd: string, line: string, code = 0): Promise<DaemonProcess> {
+	const command = bed.run(line.split(" "), { cwd });
+	expect((await command.ended).code, command.stderr).toBe(code);
+	return command;
+}
+
+test.for([
+	"--peer 5002",
+	"--port",
+	"run --workers",
+	"cluster --nods 3",
+	"join",
+	"join missing.txt",
+	"--peers 5002, 5003",
+])("with 2>&1, the failure of `%s` is one fatal log line", async (line, { bed }) => {
+	const cwd = bed.folder();
+	expect((await bed.run(line.split(" "), { cwd, ...WITH_STDERR }).ended).code).not.toBe(0);
+	expect(recordsIn(cwd)).toMatchObject([{ level: 60, msg: "cannot run" }]);
+});
+
+test("what a respond file or an --on-prime command prints is JSON too, even after the node has ended", async ({
+	bed,
+}) => {
+	const cwd = bed.folder();
+	writeFileSync(join(cwd, "respond.mjs"), 'console.log("loaded"); export function respond() { return []; }');
+	const command = "until [ -e ended ]; do sleep 0.1; done; echo found $GIMPS_EXPONENT; echo late >&2";
+	const range = "--from 521 --to 521 --nice 0 --exit-when-done --respond respond.mjs".split(" ");
+	const node = bed.run(["--port", `${await freePorts()}`, ...range, "--on-prime", command], { cwd, ...WITH_STDERR });
+
+	expect((await node.ended).code).toBe(0);
+	writeFileSync(join(cwd, "ended"), "");
+	await expect.poll(() => recordsIn(cwd).flatMap(({ text }) => text ?? [])).toEqual(["loaded", "found 521", "late"]);
+});
+
+test("a node that has lost its peers runs --on-warning, and its first summary counts none", async ({ bed }) => {
+	const cwd = bed.folder();
+	const command = 'echo "$GIMPS_WARNING_KIND: $GIMPS_WARNING" >> alerts';
+	const node = await bed.node(["--peers", `${await freePorts()}`, "--on-warning", command], {
+		cwd,
+		env: { GIMPS_TEST_TIMER_SCALE: "0.005" },
+	});
+
+	await expect
+		.poll(() => textOf(join(cwd, "alerts")))
+		.toMatch(/^no_peers: No peer is connected: could not reach .*\n$/);
+	expect(await node.logged("summary")).toMatchObject({ peer_count: 0 });
+});
+
+test("the log says how a long test ended, and status names its proof's file", async ({ bed }) => {
+	const cwd = bed.folder();
+	const node = await bed.node("--data-dir gimps-data --workers 1 --from M9,689 --to m9697 --prove-above 0".split(" "), {
+		cwd,
+	});
+
+	expect(await node.logged("test finished", { exponent: 9_689 })).toMatchObject({
+		result: "prime",
+		res64: "0000000000000001",
+	});
+	expect(await node.logged("test finished", { exponent: 9_697 })).toMatchObject({ result: "composite", kind: "PRP" });
+	expect(node.log.filter(({ msg }) => msg === "proof planned")).toEqual([]);
+
+	const fileInStatus = async () =>
+		/its proof is in (.*)/.exec((await finished(bed, cwd, "status --exponent M9697")).stdout)?.[1];
+	await expect.poll(async () => existsSync((await fileInStatus()) ?? "")).toBe(true);
+});
+
+test("a bare join resumes the club, and a pause ends by itself after a restart", async ({ bed }) => {
+	const [cwd, port] = [bed.folder(), await freePorts(2)];
+	await finished(bed, cwd, `invite club.txt --from 20000 --to 30000 --peers 127.0.0.1:${port + 1}`);
+	const options = ["--port", `${port}`, "--host", "127.0.0.1", "--workers", "0"];
+	const first = bed.run(["join", "club.txt", ...options], { cwd });
+	await first.logged("node started");
+	await expect.poll(() => existsSync(join(cwd, "gimps-data/invitation.txt"))).toBe(true);
+
+	expect((await finished(bed, cwd, "pause --for 2", 2)).stderr).toMatch(/--for.*such as 30m, 2h or 1d/);
+	expect((await finished(bed, cwd, "pause --for 1h30m")).stderr).toMatch(/until \d+ \w+ \d{4}/);
+	await first.end("SIGTERM");
+
+	const second = bed.run(["join", ...options], { cwd });
+	expect((await second.logged("node paused"))["reason"]).toMatch(/^until \d+ \w+ \d{4}/);
+	expect((await finished(bed, cwd, "status")).stdout).toMatch(/is paused \(until \d+ \w+ \d{4}/);
+
+	expect((await finished(bed, cwd, "pause")).stderr).toContain("until gimps-node resume");
+	await finished(bed, cwd, "pause --for 1s");
+	await second.logged("node resumed");
+});
