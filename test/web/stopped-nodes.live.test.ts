@@ -40,7 +40,9 @@ describe("stopped nodes", skipFor(noBrowser), () => {
 		const [low, high] = await Promise.all([startNode(cwd, first, LOW), startNode(cwd, first + 1, HIGH)]);
 		const dashboard = await startDashboard(cwd, http);
 		const { page, problems } = await openPage(browser, `http://127.0.0.1:${http}/#search`);
-		await expect.poll(() => rangesOn(page)).toEqual([expect.stringMatching(/^M4253 \d+ 0$/), expect.stringMatching(/^M4423 \d+ 0$/)]);
+		await expect
+			.poll(() => rangesOn(page))
+			.toEqual([expect.stringMatching(/^M4253 \d+ 0$/), expect.stringMatching(/^M4423 \d+ 0$/)]);
 		const totals = await rangesOn(page);
 
 		const expectTotals = async (): Promise<void> => {
