@@ -12,7 +12,7 @@ flag='all|addresses|csv|exit-when-done|json|mine|network|pause-on-battery|primen
 option=$'--([a-zA-Z-]+(=[^\n]*|\n-?([^-\n][^\n]*)?)|'"$flag"$')\n'
 
 # These commands have no HTTP server, and count as healthy while they run.
-without_http="gimps-node$end($option)*(work|dht|judge|test|factor|certify|verify|bench|torture|known|status|results)$end"
+without_http="gimps-node$end($option)*(work|dht|judge|test|factor|certify|verify|bench|torture|known|status|results|backup|restore)$end"
 class="gimps-node$end($option)*class$end"
 join="$end--join($end|=)"
 if [[ $command =~ $without_http || ($command =~ $class && $command =~ $join) ]]; then exit 0; fi

@@ -20,7 +20,7 @@ import type {
 	TestResult,
 	WorkOptions,
 } from "../../engine/engine.ts";
-import { defaultPower, MIN_ACCEPTED_POWER, residueFolder } from "../../engine/proof-power.ts";
+import { defaultPower, residueFolder } from "../../engine/proof-power.ts";
 import { hasBegun, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
@@ -206,8 +206,8 @@ async function chooseProofFor(
 	log(chosen.description);
 
 	// Without --type, the user has not asked for a proof, so no work is repeated for it.
-	const minPower = type === null ? 0 : (power ?? MIN_ACCEPTED_POWER);
-	return chosen.proof && { ...chosen.proof, waitsForDiskSpace: true, minPower };
+	const minPower = type === null ? 0 : power;
+	return chosen.proof && { ...chosen.proof, waitsForDiskSpace: true, ...(minPower !== null && { minPower }) };
 }
 
 function parseKind(text: string): "LL" | "PRP" {

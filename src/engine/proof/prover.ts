@@ -10,7 +10,6 @@ import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "../../common/attempt.ts";
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
@@ -30,7 +29,6 @@ import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
 import type { Save } from "../saves/save.ts";
 import type { SaveStore } from "../saves/saves.ts";
-import { upgradeResidues } from "../saves/upgrade.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";
 import { measuredProgress } from "../task/step-progress.ts";
@@ -84,7 +82,8 @@ export class Prover {
 	readonly #options: ProofOptions;
 	readonly #context: WorkContext & { readonly dataDir: string };
 	readonly #folder: string;
-	readonly #minPower: number;
+	/** The lowest power that the caller can use. */
+	#minPower: number;
 	#store: ResidueStore | undefined;
 	/** Whether the log already says that too few residues are left for a proof. */
 	#isLossLogged = false;
@@ -95,7 +94,6 @@ export class Prover {
 		this.#options = options;
 		this.#context = context;
 		this.#folder = residueFolder(context.dataDir, exponent);
-		attempt(() => upgradeResidues(this.#folder), undefined);
 
 		const { power, waitsForDiskSpace, minPower = waitsForDiskSpace === true ? MIN_ACCEPTED_POWER : 0 } = options;
 		this.#minPower = Math.min(power, minPower);
@@ -108,9 +106,12 @@ export class Prover {
 	 */
 	async recover(saved: Save | undefined, saves: SaveStore): Promise<Save | undefined> {
 		const lastIteration = lastStoredIteration(this.#folder);
-		if (saved !== undefined && this.#isAheadOfResidues(saved, lastIteration)) {
+		const begunPower = saved === undefined || lastIteration === 0 ? 0 : this.#begunPower(saved);
+		if (begunPower > 0 && this.#options.minPower === undefined) this.#minPower = Math.min(this.#minPower, begunPower);
+
+		if (saved !== undefined && this.#isAheadOfResidues(saved, lastIteration, begunPower > 0)) {
 			checkFences(this.#folder);
-			const cause = saved.hasResidues === false ? "it was begun without a proof" : "earlier residues are missing";
+			const cause = saved.proofPower === 0 ? "it was begun without a proof" : "earlier residues are missing";
 			this.#log(`${cause}, so the test goes back for the residues that its proof needs`);
 			saved = undefined;
 		}
@@ -202,14 +203,18 @@ export class Prover {
 		throw new DamagedStateError("the exponent of the proof has changed in memory");
 	}
 
+	/** The power for which a save's test was storing residues. For an old save, only the files can tell. */
+	#begunPower({ proofPower, state }: Save): number {
+		return proofPower ?? this.#powerUpTo(state.current.iteration);
+	}
+
 	/** Whether the test cannot get a usable proof if it continues from this save. */
-	#isAheadOfResidues({ state, hasResidues }: Save, lastIteration: number): boolean {
+	#isAheadOfResidues({ state }: Save, lastIteration: number, wasForProof: boolean): boolean {
 		const { iteration } = state.current;
 		// A finished test without residues may have its proof already, which prove() finds out.
 		if (this.#minPower === 0 || (iteration >= this.#exponent && lastIteration === 0)) return false;
 
 		// A test that has begun with a proof keeps its power. Any other has no reason for a lower one.
-		const wasForProof = hasResidues ?? lastIteration > 0;
 		return this.#powerUpTo(iteration) < (wasForProof ? this.#minPower : this.#options.power);
 	}
 

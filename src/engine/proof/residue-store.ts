@@ -16,6 +16,7 @@ import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from ".
 import { ensureFolder, open, rename, rm, rmSync, writeFile } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 import { allowedPower, proofPoints } from "../proof-points.ts";
+import { upgradeResidues } from "../saves/upgrade.ts";
 
 /** How many residues may be held in memory while they cannot be written to disk. Each takes up to 50 MB. */
 const MAX_PENDING = 8;
@@ -52,6 +53,7 @@ export class ResidueStore {
 
 	constructor(options: ResidueStoreOptions) {
 		this.#options = options;
+		attempt(() => upgradeResidues(options.folder), undefined);
 
 		const power = allowedPower(options.folder, options.exponent, options.resumedAt, options.power);
 

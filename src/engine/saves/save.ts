@@ -10,8 +10,11 @@ export interface Save {
 	readonly iterations: number;
 	readonly state: SequenceState;
 	readonly history: History;
-	/** Whether the test was storing residues for a proof. Missing in other saves, and in those of 2.0.0 and earlier. */
-	readonly hasResidues?: boolean | undefined;
+	/**
+	 * The power of the proof for which the test was storing residues, or 0 if it had none. Missing in the saves of other
+	 * work, and in those of 2.0.0 and earlier.
+	 */
+	readonly proofPower?: number | undefined;
 }
 
 /** The state from which a later process can resume a sequence of squarings. */

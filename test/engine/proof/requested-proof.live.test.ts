@@ -37,7 +37,6 @@ async function open() {
 test.for([
 	["interrupt", 0],
 	["run", 0],
-	["interrupt", 2],
 	["run", 2],
 	["run", 5],
 ] as const)("after an earlier %s with power %i, the test goes back for its proof", async ([how, power]) => {
@@ -52,6 +51,13 @@ test.for(["interrupt", "run"] as const)("nothing is repeated after an earlier %s
 	await folder[how](folder.withProof("same.proof"));
 	await folder.expectProof("same.proof");
 	expect(folder.log).toEqual([]);
+});
+
+test("a test that has begun with a lower power keeps it, unless the caller insists", async () => {
+	const { run, interrupt, withProof } = await open();
+	await interrupt(withProof("a.proof", 4));
+	expect(await run(withProof("a.proof"))).toMatchObject({ proof: { power: 4 } });
+	expect(await run({ proof: { ...withProof("a.proof").proof, minPower: 5 } })).toMatchObject({ proof: { power: 5 } });
 });
 
 test.for(["lost", "damaged"])("residues that are %s are computed again", async (fault) => {
