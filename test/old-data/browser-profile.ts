@@ -19,5 +19,5 @@ export const importScript = (release: string): string => `(async () => {
 	request.result.close();
 })()`;
 
-/** The id of the node of 0928ff9b. */
+/** The id of the node of 0.1.0. */
 export const VISITOR_ID = 5_480_553_496_313_570;

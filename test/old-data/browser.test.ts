@@ -13,9 +13,9 @@ afterEach(() => {
 	vi.unstubAllGlobals();
 });
 
-test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, also after it has written them again", async () => {
+test("0.1.0: a browser keeps its key, journals, notes and unfinished test, also after it has written them again", async () => {
 	newBrowserProfile();
-	await runInThisContext(importScript("0928ff9b"));
+	await runInThisContext(importScript("0.1.0"));
 
 	for (let visit = 0; visit < 2; visit++) {
 		const storage = await openStorage();
@@ -35,9 +35,9 @@ test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, al
 	}
 });
 
-test("4e0a2b9d: a browser keeps its key, and a test whose checksums hold", async () => {
+test("1.2.0: a browser keeps its key, and a test whose checksums hold", async () => {
 	newBrowserProfile();
-	await runInThisContext(importScript("4e0a2b9d"));
+	await runInThisContext(importScript("1.2.0"));
 
 	const { seed, unfinishedTest } = await openStorage();
 	expect(idOfKey(identityOf(seed).publicKey)).toBe(5_236_304_278_474_989);

@@ -12,9 +12,9 @@ import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
 const bed = new TestBed();
 afterAll(() => bed.close());
 
-test("a class of 0928ff9b keeps its students and results, and recognises them by their former keys", async () => {
+test("a class of 0.1.0 keeps its students and results, and recognises them by their former keys", async () => {
 	const folder = bed.folder();
-	cpSync(new URL("0928ff9b-class", import.meta.url), folder, { recursive: true });
+	cpSync(new URL("0.1.0-class", import.meta.url), folder, { recursive: true });
 
 	const results = readFileSync(join(folder, "results.csv"));
 	const [http, port] = [await freePorts(), await freePorts()];
@@ -64,7 +64,7 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 
 test("a class of 2.0.0 keeps its students' primes, even if it moves to other ports at once", async () => {
 	const folder = bed.folder();
-	cpSync(new URL("854f596b-class", import.meta.url), folder, { recursive: true });
+	cpSync(new URL("2.0.0-class", import.meta.url), folder, { recursive: true });
 	const withoutIds = (): string => readFileSync(join(folder, "results.csv"), "utf8").replaceAll(/^(\w+),\d+/gm, "$1");
 	const before = withoutIds();
 	expect(before).toContain("2^3 - 1, 2^5 - 1, 2^7 - 1");

@@ -187,7 +187,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 
 			it("reports our own saves as status shows them, even if a progress file is outdated", async () => {
 				await serve({}, real);
-				cpSync(new URL("../../old-data/0928ff9b-work/data", import.meta.url), join(folder, "gimps-data"), {
+				cpSync(new URL("../../old-data/0.1.0-work/data", import.meta.url), join(folder, "gimps-data"), {
 					recursive: true,
 				});
 				put("gimps-data/paused", "");

@@ -16,7 +16,7 @@ import { powerResidue } from "../../engine/reference.ts";
 import { skipIf } from "../../helpers/skip.ts";
 
 const AID = "0123456789ABCDEF0123456789abcdef";
-const PROOF = fileURLToPath(new URL("../../old-data/c70e0f1/M10007-3.proof", import.meta.url));
+const PROOF = fileURLToPath(new URL("../../old-data/0.1.0-dev2/M10007-3.proof", import.meta.url));
 
 interface Work {
 	readonly child: ChildProcess;

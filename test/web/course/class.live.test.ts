@@ -18,7 +18,7 @@ import { accessibilityViolations, launch, noBrowser, openPage } from "../browser
 import { skipFor } from "../../helpers/skip.ts";
 
 const PHONE = { viewport: { width: 390, height: 800 } };
-const OLD_STORAGE = new URL("../../old-data/854f596b-class/local-storage.json", import.meta.url);
+const OLD_STORAGE = new URL("../../old-data/2.0.0-class/local-storage.json", import.meta.url);
 
 describe("a class in browsers", skipFor(noBrowser), () => {
 	let folder: string;

@@ -93,10 +93,10 @@ for (const engine of enginesOf("webkit")) {
 
 for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
-		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
+		test("a visitor of release 0.1.0 keeps the key, delivers the old results, and resumes the saved test", async () => {
 			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
 			await tab.goto(`http://${LAPTOP}:${visitors}/`);
-			await tab.evaluate(importScript("0928ff9b"));
+			await tab.evaluate(importScript("0.1.0"));
 			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
 			expect((await visitorsLink()).peer).toBe(VISITOR_ID);
 

@@ -1,6 +1,6 @@
-// The nodes of two machines with one home folder, as release 1.7.0 wrote them: lab1 owns gimps-data/node-23200, and
-// lab2 has a host folder. The tests give this machine either role by changing the names. Also here are that release's
-// feedback folders and a work folder.
+// Two machines with one home folder keep the keys, results and lists that 1.7.0 gave them, and feedback folders and a
+// work folder open. lab1 owns gimps-data/node-23200, and lab2 has a host folder. The tests give this machine either
+// role by changing the names.
 import { cpSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 function asLab2(): OldFolder {
-	const old = new OldFolder(bed, "ac42f159");
+	const old = new OldFolder(bed, "1.7.0");
 	renameSync(join(old.path, "gimps-data/host-lab2"), join(old.path, OWN));
 	return old;
 }
@@ -33,9 +33,9 @@ async function keyOfNode(old: OldFolder, options = "--lan"): Promise<unknown> {
 }
 
 it("the owner keeps its key, and a third machine never gets it", async () => {
-	const old = new OldFolder(bed, "ac42f159");
+	const old = new OldFolder(bed, "1.7.0");
 	expect([LAB1_KEY, LAB2_KEY]).not.toContain(await keyOfNode(old));
-	const owned = new OldFolder(bed, "ac42f159");
+	const owned = new OldFolder(bed, "1.7.0");
 	owned.write("gimps-data/node-23200/host.txt", `${hostname()}\n`);
 	expect(await keyOfNode(owned)).toBe(LAB1_KEY);
 });
@@ -62,7 +62,7 @@ it.for([OWN, "gimps-data"])("factor resumes from a save in %s", async (dataDir) 
 	const old = asLab2();
 	const saves = join(old.path, dataDir, "tests");
 	mkdirSync(saves);
-	cpSync(join(import.meta.dirname, "5b54469b-stages/large-b2/gimps-data/tests"), saves, { recursive: true });
+	cpSync(join(import.meta.dirname, "1.6.0-stages/large-b2/gimps-data/tests"), saves, { recursive: true });
 	expect((await old.run("factor 24151 --b1 100 --b2 2000000000 --memory 200")).stdout).toContain("216922398223");
 	expect(old.find("gimps-data/**/tests")).toEqual([join(dataDir, "tests")]);
 });
@@ -83,7 +83,7 @@ it("the second machine uses the lists in both folders, and imports into its own"
 });
 
 it("a renamed machine finds its folders again, on Linux and outside containers", async () => {
-	const old = new OldFolder(bed, "ac42f159");
+	const old = new OldFolder(bed, "1.7.0");
 	const here = thisMachine(old.path);
 	const isRecognized = here.uts === "uts:[4026531838]";
 	old.write("gimps-data/node-23200/machine.json", JSON.stringify({ ...here, host: "lab1" }));
@@ -95,13 +95,13 @@ it("a renamed machine finds its folders again, on Linux and outside containers",
 });
 
 it("grading again keeps both feedback folders, and does not take them for students", async () => {
-	const old = new OldFolder(bed, "ac42f159-feedback/download");
+	const old = new OldFolder(bed, "1.7.0-feedback/download");
 	const files = old.find("feedback*/**/*.*");
 	const before = files.map((file) => old.read(file));
 
 	const judge = old.start("judge . --feedback feedback --csv");
 	expect((await judge.ended).code, judge.stderr).toBe(1);
-	expect(judge.stdout).toBe(readFileSync(join(import.meta.dirname, "ac42f159-feedback/expected-grades.csv"), "utf8"));
+	expect(judge.stdout).toBe(readFileSync(join(import.meta.dirname, "1.7.0-feedback/expected-grades.csv"), "utf8"));
 	expect(files.map((file) => old.read(file))).toEqual(before);
 	expect(old.find("feedback-3/canvas/*").toSorted()).toEqual([
 		join("feedback-3/canvas/germainsophie_1002_50002_feedback.zip"),
@@ -110,6 +110,6 @@ it("grading again keeps both feedback folders, and does not take them for studen
 });
 
 it("status reads the folder of a killed work process", async () => {
-	const { stdout } = await new OldFolder(bed, "ac42f159-work").run("status --json");
+	const { stdout } = await new OldFolder(bed, "1.7.0-work").run("status --json");
 	expect(JSON.parse(stdout)).toMatchObject({ running: false, lines: 1 });
 });

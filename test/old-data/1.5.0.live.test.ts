@@ -1,4 +1,4 @@
-// The folders of nodes and a cluster's note, as release 1.5.0 wrote them.
+// Nodes of 1.5.0 keep their keys, results and peers, and a cluster's note leads to its dashboard.
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { findClusters } from "../../src/cli/cluster-note.ts";
@@ -17,7 +17,7 @@ async function storedPeers({ path }: OldFolder, node: string) {
 }
 
 it("a node keeps its key, results and peers, and resumes its test", async () => {
-	const folder = new OldFolder(bed, "e13a9227");
+	const folder = new OldFolder(bed, "1.5.0");
 	const results = async () => parseResults((await folder.run("results --all")).stdout);
 	expect(await results()).toMatchObject(folder.resultsIn("expected-results.txt"));
 	const peers = await storedPeers(folder, "node-25200");
@@ -37,12 +37,12 @@ it.for([
 	{ member: "ada", node: "node-25204" },
 	{ member: "ben", node: "node-25205" },
 ])("$node keeps the address of its DHT peer", async ({ member, node }) => {
-	const peers = await storedPeers(new OldFolder(bed, `e13a9227-lab/${member}`), node);
+	const peers = await storedPeers(new OldFolder(bed, `1.5.0-lab/${member}`), node);
 	expect(peers).toContainEqual(expect.objectContaining({ dht: { join: "club", udpAddress: expect.any(String) } }));
 });
 
 it("a cluster's note leads to its dashboard", () => {
-	const folder = new OldFolder(bed, "e13a9227-cluster");
+	const folder = new OldFolder(bed, "1.5.0-cluster");
 	folder.write("cluster-25211.json", folder.read("cluster-25211.json").replace("8053", String(process.ppid)));
 	expect(findClusters({ "data-dir": folder.path }).map(({ dashboard }) => dashboard)).toEqual([
 		"http://127.0.0.1:25210",

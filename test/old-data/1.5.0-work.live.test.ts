@@ -1,4 +1,4 @@
-// The folder of a `work --primenet` from release 1.5.0, killed with two lines set aside and one dropped.
+// A killed `work --primenet` of 1.5.0 keeps its unsent result, two set-aside lines and a dropped test.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
@@ -11,14 +11,14 @@ afterEach(() => bed.close());
 const WORK = "work --exit-when-done --nice 0 --proof-power 3";
 
 it("status shows the set-aside lines and the unsent result", async () => {
-	const folder = new OldFolder(bed, "e13a9227-work");
+	const folder = new OldFolder(bed, "1.5.0-work");
 	const status = JSON.parse((await folder.run("status --json")).stdout);
 	expect(status).toMatchObject({ lines: 1, unsent: { results: 1 }, leftovers: [{ exponent: 110_051 }] });
 	expect(status.setAside).toHaveLength(3);
 });
 
 it("restores hidden lines and resumes the dropped test", async () => {
-	const folder = new OldFolder(bed, "e13a9227-work");
+	const folder = new OldFolder(bed, "1.5.0-work");
 	rmSync(join(folder.path, "p0004441"));
 	await folder.run(WORK);
 	expect(folder.read("worktodo.txt")).toMatch(/^# my own list\nECM2=.*\n; dropped by the server.*\n$/);

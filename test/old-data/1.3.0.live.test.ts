@@ -1,4 +1,4 @@
-// The folders of a node, of a hunt with jobs and of `work`, as release 1.3.0 left them.
+// A node, a hunt with jobs and `work` of 1.3.0 keep their results, receipts and waiting requests.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { PlainPeer } from "../helpers/plain-peer.ts";
@@ -13,7 +13,7 @@ async function joinLine(options: string): Promise<string> {
 }
 
 test.concurrent("a node has its results, also the unsigned ones, and continues its test", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0");
+	const folder = new OldFolder(bed, "1.3.0");
 	const results = async () => parseResults((await folder.run("results --all --to 10000")).stdout);
 
 	// The results from 9900 on were stored without a time.
@@ -40,14 +40,14 @@ test.concurrent("a node has its results, also the unsigned ones, and continues i
 });
 
 test.concurrent("an export gets past the lock of a killed uploader", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0");
+	const folder = new OldFolder(bed, "1.3.0");
 	await folder.run("results --export upload --user sophie");
 	expect(folder.resultsIn("upload/results.json.txt")).toHaveLength(10);
 	expect(folder.find("upload/**/*.proof")).toHaveLength(4);
 });
 
 test.concurrent("a job continues the test that it has taken over", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0-hunt");
+	const folder = new OldFolder(bed, "1.3.0-hunt");
 	rmSync(join(folder.path, "gimps-data/node-1"), { recursive: true });
 
 	const node = await folder.start(await joinLine("--job 2")).listening();
@@ -64,7 +64,7 @@ test.concurrent("a job continues the test that it has taken over", async ({ bed,
 });
 
 test.concurrent("jobs that have never started obey the requests that wait for them", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0-hunt");
+	const folder = new OldFolder(bed, "1.3.0-hunt");
 	const paused = await folder.start(await joinLine("--job 3")).listening();
 	await expect.poll(() => paused.state()).toMatchObject({ hunt: { paused: expect.any(String) } });
 	await paused.end("SIGTERM");
@@ -72,7 +72,7 @@ test.concurrent("jobs that have never started obey the requests that wait for th
 });
 
 test.concurrent("work that has never started stays paused", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0-work/array");
+	const folder = new OldFolder(bed, "1.3.0-work/array");
 	folder.write("work-1/worktodo.txt", "Test=9697\n");
 
 	const work = folder.start("work --dir work-1 --exit-when-done");
@@ -87,7 +87,7 @@ test.concurrent.for([
 	["locked", { res64: "A23DAD2328692889" }, 0],
 	["proved", { res64: "797E6D157DFD5794", proof: { md5: "fd732aac529295bee8ba4b17d34e92a9" } }, 1],
 ] as const)("the killed work in %s gives one result", async ([name, result, proofs], { bed, expect }) => {
-	const folder = new OldFolder(bed, `8450dea0-work/${name}`);
+	const folder = new OldFolder(bed, `1.3.0-work/${name}`);
 	await folder.run("work --exit-when-done");
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([result]);
 	expect(folder.find("**/*.proof")).toHaveLength(proofs);
@@ -95,7 +95,7 @@ test.concurrent.for([
 });
 
 test.concurrent("a peer's receipts for three of four proofs count", async ({ bed, expect }) => {
-	const folder = new OldFolder(bed, "8450dea0-wire");
+	const folder = new OldFolder(bed, "1.3.0-wire");
 	const port = await freePorts();
 	const node = folder.start(`--id 27200 --port ${port} --workers 0 --from 9689 --to 9721 --stale-after 600`);
 	await node.logged("node started");

@@ -1,4 +1,4 @@
-// The folders of a node, of `work`, of a service and of measured plans, as release 1.4.0 left them.
+// A node, `work` and a service of 1.4.0 keep their results, cofactors' tests, passwords and measured plans.
 import { realpathSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { freePorts } from "../helpers/ports.ts";
@@ -11,7 +11,7 @@ afterEach(() => bed.close());
 const WORK = "work --exit-when-done --nice 0 --proof-power 2";
 
 it("a node keeps its key, and its results with their times, also the unsigned ones", async () => {
-	const folder = new OldFolder(bed, "4b673627");
+	const folder = new OldFolder(bed, "1.4.0");
 	const results = async () => parseResults((await folder.run("results --all")).stdout);
 	expect(await results()).toMatchObject(folder.resultsIn("expected-results.txt"));
 
@@ -26,7 +26,7 @@ it("a node keeps its key, and its results with their times, also the unsigned on
 });
 
 it("the test of a cofactor continues, and gets its proof", async () => {
-	const folder = new OldFolder(bed, "4b673627-work/half");
+	const folder = new OldFolder(bed, "1.4.0-work/half");
 	await folder.run(WORK);
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([
 		{ res64: "28764682DC72C471", "shift-count": 9_598, proof: { md5: "b8e95e5d24516d6bf8bcf7f983956ad5" } },
@@ -35,7 +35,7 @@ it("the test of a cofactor continues, and gets its proof", async () => {
 });
 
 it("a recorded result of a cofactor is written once, without a new test", async () => {
-	const folder = new OldFolder(bed, "4b673627-work/recorded");
+	const folder = new OldFolder(bed, "1.4.0-work/recorded");
 	await folder.run(WORK);
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([
 		{ status: "P" },
@@ -45,12 +45,12 @@ it("a recorded result of a cofactor is written once, without a new test", async 
 });
 
 it("a status file with a failure of AutoPrimeNet opens", async () => {
-	const folder = new OldFolder(bed, "4b673627-work/failing");
+	const folder = new OldFolder(bed, "1.4.0-work/failing");
 	expect(JSON.parse((await folder.run("status --json")).stdout)).toMatchObject({ running: false });
 });
 
 it("the command line of an installed service starts the same node, with its password", async () => {
-	const folder = new OldFolder(bed, "4b673627-service");
+	const folder = new OldFolder(bed, "1.4.0-service");
 	const report = folder.read("node-service.json");
 	folder.write("node-service.json", report.replaceAll("/srv/sophie", realpathSync(folder.path)));
 
@@ -71,7 +71,7 @@ it("the command line of an installed service starts the same node, with its pass
 });
 
 it("a measured plan stays in its file beside a new one", async () => {
-	const folder = new OldFolder(bed, "4b673627-plans");
+	const folder = new OldFolder(bed, "1.4.0-plans");
 	const plans = () => JSON.parse(folder.read("gimps-data/plans.json"));
 	const before = plans();
 	const test = folder.start("test 756839 --nice 0");

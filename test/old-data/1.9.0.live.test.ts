@@ -1,5 +1,5 @@
-// What release 1.9.0 wrote. Dan handed seven proofs to Anna and left, and she was stopped during her second
-// verification. 4cd6468f-open is her folder after the same steps without a network key.
+// Proofs that wait for a check in a folder of 1.9.0 get it, and receipts hold. Anna has seven proofs of Dan, who has
+// left, and is halfway through her second check. 1.9.0-open is the same folder without a network key.
 import { hostname } from "node:os";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
@@ -16,7 +16,7 @@ async function startNode(old: OldFolder, line: string): Promise<DaemonProcess> {
 }
 
 test("a departed member's proofs are verified and exported", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "4cd6468f");
+	const old = new OldFolder(bed, "1.9.0");
 	const results = "results --data-dir anna --node 21200 --all";
 	expect(parseResults((await old.run(results)).stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 
@@ -29,12 +29,12 @@ test("a departed member's proofs are verified and exported", async ({ bed, expec
 });
 
 test("a stranger's waiting proof is verified", async ({ bed, expect }) => {
-	const node = await startNode(new OldFolder(bed, "4cd6468f-open"), `${ANNA} --from 9698 --to 9698`);
+	const node = await startNode(new OldFolder(bed, "1.9.0-open"), `${ANNA} --from 9698 --to 9698`);
 	expect(await node.logged("proof verified")).toMatchObject({ exponent: 9721 });
 });
 
 test("a member remembers who has acknowledged its proofs", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "4cd6468f");
+	const old = new OldFolder(bed, "1.9.0");
 	const dan = "--data-dir dan --id 21201 --name Dan --forget-peers --network-key club.key --from 9700 --to 9800";
 	await (await startNode(old, dan)).logged("range settled");
 
@@ -44,7 +44,7 @@ test("a member remembers who has acknowledged its proofs", async ({ bed, expect 
 });
 
 test("the lock file of the lists does not hold up a node", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "4cd6468f-home");
+	const old = new OldFolder(bed, "1.9.0-home");
 	const file = "gimps-data/host-lab2/machine.json";
 	old.write(file, JSON.stringify({ ...JSON.parse(old.read(file)), host: hostname() }));
 

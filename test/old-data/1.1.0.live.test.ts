@@ -1,4 +1,4 @@
-// The folders of a club's member, of `work`, of `verify` and of a class, as release 1.1.0 left them.
+// A club's member, `work`, `verify` and a class of 1.1.0 keep their results, and half-done work continues.
 import { afterEach, expect, it } from "vitest";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { freePorts } from "../helpers/ports.ts";
@@ -9,8 +9,8 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 it.for([
-	["7bc76e6f", " --user sophie --computer lab7", 8],
-	["7bc76e6f-program", "", 2],
+	["1.1.0", " --user sophie --computer lab7", 8],
+	["1.1.0-program", "", 2],
 ] as const)("%s has its results, and exports each once", async ([fixture, names, proofs]) => {
 	const folder = new OldFolder(bed, fixture);
 	expect(parseResults((await folder.run("results")).stdout)).toMatchObject(folder.resultsIn("expected-results.txt"));
@@ -20,7 +20,7 @@ it.for([
 });
 
 it("a member keeps its key and its owner's commands, and continues its test", async () => {
-	const folder = new OldFolder(bed, "7bc76e6f");
+	const folder = new OldFolder(bed, "1.1.0");
 	const port = await freePorts(2);
 	const options = `--id 29200 --port ${port} --peers ${port + 1} --host 127.0.0.1 --http 0 --prove-above 0 --double-check 0`;
 	const node = await folder.start(`join gimps-data/invitation.txt ${options} --from 132071 --to 132103`).listening();
@@ -44,7 +44,7 @@ it("a member keeps its key and its owner's commands, and continues its test", as
 });
 
 it("work continues its test with the residues for its proof", async () => {
-	const folder = new OldFolder(bed, "7bc76e6f-work");
+	const folder = new OldFolder(bed, "1.1.0-work");
 	const earlier = folder.resultsIn("results.json.txt");
 	await folder.run("resume");
 	await folder.run("work --exit-when-done --proof-power 3");
@@ -55,13 +55,13 @@ it("work continues its test with the residues for its proof", async () => {
 });
 
 it("verify uses up its save", async () => {
-	const folder = new OldFolder(bed, "7bc76e6f-verify");
+	const folder = new OldFolder(bed, "1.1.0-verify");
 	expect((await folder.run("verify M132059-1.proof")).stdout).toContain("00B1D93A0A5AF210");
 	expect(folder.find("gimps-data/tests/*")).toEqual([]);
 });
 
 it("a class keeps its students and their results", async () => {
-	const folder = new OldFolder(bed, "7bc76e6f-class");
+	const folder = new OldFolder(bed, "1.1.0-class");
 	const [http, port, basePort] = [await freePorts(), await freePorts(), await freePorts(PORT_OFFSET + 3)];
 
 	// Node ids are ports, and those of the folder may be in use.

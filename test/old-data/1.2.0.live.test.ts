@@ -1,5 +1,4 @@
-// The folders of a hunt with jobs, of `work`, of a service and of half-done stages, as release 1.2.0
-// left them.
+// A hunt with jobs, `work` and a service of 1.2.0 keep their results and settings, and half-done stages continue.
 import { realpathSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { freePorts } from "../helpers/ports.ts";
@@ -12,7 +11,7 @@ afterEach(() => bed.close());
 const JOIN = "join club.txt --host 127.0.0.1 --http 0 --prove-above 0 --double-check 0";
 
 it("a hunt has its results, and exports those of all members once", async () => {
-	const folder = new OldFolder(bed, "4e0a2b9d");
+	const folder = new OldFolder(bed, "1.2.0");
 	expect(parseResults((await folder.run("results")).stdout)).toMatchObject(folder.resultsIn("expected-results.txt"));
 	await folder.run("results --export for-gimps --all --user sophie");
 	expect(folder.resultsIn("for-gimps/results.json.txt")).toMatchObject(folder.resultsIn("expected-export.txt"));
@@ -22,7 +21,7 @@ it("a hunt has its results, and exports those of all members once", async () => 
 it("the always-on member keeps its key, its members and its results, which an export did not report", async () => {
 	const port = await freePorts(2);
 	const line = `${JOIN} --id 28200 --port ${port} --peers ${port + 1} --workers 0 --name login`;
-	const node = await new OldFolder(bed, "4e0a2b9d").start(line).listening();
+	const node = await new OldFolder(bed, "1.2.0").start(line).listening();
 	await expect
 		.poll(() => node.state())
 		.toMatchObject({
@@ -35,7 +34,7 @@ it("the always-on member keeps its key, its members and its results, which an ex
 });
 
 it("a job that was killed on another host stays paused, and then continues its test", async () => {
-	const folder = new OldFolder(bed, "4e0a2b9d");
+	const folder = new OldFolder(bed, "1.2.0");
 	const node = await folder.start(`${JOIN} --job 1 --peers ${await freePorts()} --from 132103 --to 132103`).listening();
 	await expect
 		.poll(() => node.state())
@@ -54,7 +53,7 @@ it("a job that was killed on another host stays paused, and then continues its t
 });
 
 it("work writes the result that was waiting", async () => {
-	const folder = new OldFolder(bed, "4e0a2b9d-work/work-3");
+	const folder = new OldFolder(bed, "1.2.0-work/work-3");
 	await folder.run("work --exit-when-done --proof-power 2");
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([
 		{ res64: "065219DFEAF9CA8F", "shift-count": 23_476 },
@@ -64,7 +63,7 @@ it("work writes the result that was waiting", async () => {
 });
 
 it("the command line of an installed service starts the same node", async () => {
-	const folder = new OldFolder(bed, "4e0a2b9d-service");
+	const folder = new OldFolder(bed, "1.2.0-service");
 	folder.write(
 		"node-service.json",
 		folder.read("node-service.json").replaceAll("/srv/sophie", realpathSync(folder.path)),
@@ -96,7 +95,7 @@ it.for([
 	["stage-2", "factor 24151 --b1 100 --b2 2000000 --memory 1", { factors: ["216922398223"] }],
 	["gcd", "factor 1200007 --b1 100", { status: "NF" }],
 ] as const)("the stage %s continues, and refuses no file", async ([stage, line, result]) => {
-	const folder = new OldFolder(bed, `4e0a2b9d-stages/${stage}`);
+	const folder = new OldFolder(bed, `1.2.0-stages/${stage}`);
 	const { stdout, stderr } = await folder.run(line);
 	expect(parseResults(stdout)).toMatchObject([result]);
 	expect(stderr).not.toMatch(/refused|damaged|failed/);

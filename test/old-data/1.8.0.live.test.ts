@@ -1,6 +1,6 @@
-// What release 1.8.0 wrote: a home folder that two machines share, and a club above 280 million. lab1 owns
-// gimps-data/node-22200. lab2 has a host folder, was renamed to lab9, and was killed. The tests give this machine either
-// role by replacing a host name or a boot id.
+// Machines that share a home folder keep their keys of 1.8.0, and a club above 280 million keeps its results. lab1
+// owns gimps-data/node-22200. lab2 has a host folder, a new name (lab9) and a killed node. The tests give this machine
+// either role by replacing a host name or a boot id.
 import { rmSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ async function factorCount(node: DaemonProcess): Promise<number | undefined> {
 }
 
 test("a renamed machine keeps its key after a reboot, and imports the lists only once", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac");
+	const old = new OldFolder(bed, "1.8.0");
 	rmSync(join(old.path, LEASE));
 	replaceFields(old, `${LAB2}/machine.json`, { host: hostname() });
 
@@ -50,14 +50,14 @@ test("a renamed machine keeps its key after a reboot, and imports the lists only
 });
 
 test("the owner is recognized by its boot id", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac");
+	const old = new OldFolder(bed, "1.8.0");
 	replaceFields(old, "gimps-data/node-22200/machine.json", { boot });
 	const node = await startNode(old, LAB_NODE);
 	expect((await node.state()).key === LAB1_KEY).toBe(IS_RECOGNIZED);
 });
 
 test("a renamed machine does not wait for the lease of its killed node", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac");
+	const old = new OldFolder(bed, "1.8.0");
 	const statOf = (name: string) => statSync(join(old.path, LAB2, "node-22200", name), { bigint: true });
 	const [folder, lock] = [statOf("."), statOf("lock.sqlite")];
 	replaceFields(old, `${LAB2}/machine.json`, { boot });
@@ -69,7 +69,7 @@ test("a renamed machine does not wait for the lease of its killed node", async (
 });
 
 test("a member keeps its key and its large results", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac-club");
+	const old = new OldFolder(bed, "1.8.0-club");
 	const { stdout } = await old.run("results --node 22200 --all");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 
@@ -82,7 +82,7 @@ test("a member keeps its key and its large results", async ({ bed, expect }) => 
 });
 
 test("large factors that 1.7.0 has stored under the exponent 3 are found", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac-club");
+	const old = new OldFolder(bed, "1.8.0-club");
 	const { stdout } = await old.run(`results --data-dir relay --node 22201 ${RANGE}`);
 	for (const factor of ["1046407663351", "32461893021881", "1993823100239"]) expect(stdout).toContain(factor);
 	const node = await startNode(
@@ -93,7 +93,7 @@ test("large factors that 1.7.0 has stored under the exponent 3 are found", async
 });
 
 test("an invitation of version 2 has the range, the factors and the club's key", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "707e71ac-club");
+	const old = new OldFolder(bed, "1.8.0-club");
 	const node = await startNode(old, `join club.txt --data-dir new --workers 0 --peers ${await freePorts()}`);
 	const search = { from: 332_192_897, to: 332_193_119, settled: { factored: 2 } };
 	await expect.poll(() => node.state()).toMatchObject({ search });

@@ -1,5 +1,5 @@
-// What release 1.12.0 wrote. Rita, a relay, stored five of Dan's proofs. Dan exported four of them without an upload,
-// and then began a longer test.
+// Members of 1.12.0 keep proofs that are exported but not uploaded, and `work` continues its test. The relay Rita has
+// five of Dan's proofs, four of them exported.
 import { freePorts } from "../helpers/ports.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { OldFolder, parseResults } from "./old-folder.ts";
@@ -7,8 +7,8 @@ import { OldFolder, parseResults } from "./old-folder.ts";
 test.for(["rita", "dan"])(
 	"%s keeps all results, and every proof that was only exported",
 	async (member, { bed, expect }) => {
-		const old = new OldFolder(bed, `c402e254/${member}`);
-		const expected = new OldFolder(bed, "c402e254").resultsIn("expected-results.txt") as Record<string, unknown>[];
+		const old = new OldFolder(bed, `1.12.0/${member}`);
+		const expected = new OldFolder(bed, "1.12.0").resultsIn("expected-results.txt") as Record<string, unknown>[];
 		const facts = expected
 			.slice(0, -1)
 			.map(({ exponent, status, timestamp, member: name }) => ({ exponent, status, timestamp, member: name }));
@@ -28,7 +28,7 @@ test.for(["rita", "dan"])(
 );
 
 test("a work folder continues its test and its proof", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "c402e254-work");
+	const old = new OldFolder(bed, "1.12.0-work");
 	const { stdout } = await old.run("work --exit-when-done --proof-power 2 --nice 0");
 	expect(parseResults(stdout)).toMatchObject([
 		{ res64: "3C9588865E7FBD4A", "shift-count": 48_065, proof: { md5: "57a89b79fbd6a307295b81a86ea88357" } },

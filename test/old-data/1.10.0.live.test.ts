@@ -1,5 +1,5 @@
-// What release 1.10.0 wrote. Rita, a relay, stored seven of Dan's proofs, and deleted two when her limit was lowered.
-// Pia and Ida joined later and were killed. In 3bfcfd84-upgraded, release 1.9.0 found the primes up to 2^7 - 1.
+// Members of 1.10.0 keep their results, proofs, receipts and times. The relay Rita has five of Dan's seven proofs, and
+// has withdrawn two receipts. Pia and Ida are killed latecomers. 1.10.0-upgraded also has primes from 1.9.0.
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { test } from "../helpers/test-with-bed.ts";
@@ -27,7 +27,7 @@ test("a relay keeps its results, its proofs, the time of its prime and its membe
 	bed,
 	expect,
 }) => {
-	const old = new OldFolder(bed, "3bfcfd84");
+	const old = new OldFolder(bed, "1.10.0");
 	const { stdout } = await old.run("results --data-dir rita --node 21200 --all");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 
@@ -42,7 +42,7 @@ test("a relay keeps its results, its proofs, the time of its prime and its membe
 });
 
 test("a withdrawn receipt stays withdrawn", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "3bfcfd84");
+	const old = new OldFolder(bed, "1.10.0");
 	await (await startNode(old, DAN)).logged("range settled");
 
 	const { stderr } = await old.run("leave --data-dir dan");
@@ -51,7 +51,7 @@ test("a withdrawn receipt stays withdrawn", async ({ bed, expect }) => {
 });
 
 test("a member's proofs stay when the limit is lowered", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "3bfcfd84");
+	const old = new OldFolder(bed, "1.10.0");
 	const before = old.find(`${RITAS_PROOFS}/*.proof`);
 
 	const rita = await startNode(old, `${RITA} --from 9803 --to 9803 --prove-above 0 ${roomFor(3)}`);
@@ -61,7 +61,7 @@ test("a member's proofs stay when the limit is lowered", async ({ bed, expect })
 });
 
 test("primes keep their times, and those of release 1.9.0 get none", async ({ bed, expect }) => {
-	const node = await startNode(new OldFolder(bed, "3bfcfd84-upgraded"), "--id 21200 --workers 0 --forget-peers");
+	const node = await startNode(new OldFolder(bed, "1.10.0-upgraded"), "--id 21200 --workers 0 --forget-peers");
 
 	const { restored } = await get(node, "/finds");
 	expect(restored.map(({ exponent, agreed }) => [exponent, agreed])).toEqual([
@@ -81,13 +81,13 @@ test("primes keep their times, and those of release 1.9.0 get none", async ({ be
 });
 
 test("a work folder that was leaving finishes its test, and starts no other", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "3bfcfd84-work");
+	const old = new OldFolder(bed, "1.10.0-work");
 	const { stdout } = await old.run("work --nice 0");
 	expect(parseResults(stdout)).toMatchObject([{ exponent: 132_059, res64: "C21AF3A480E6D2B8", "shift-count": 2_010 }]);
 	expect(old.read("worktodo.txt")).toBe("# my own list\nTest=9697,99,1\n");
 });
 
 test("a test at one of the new transform lengths continues", async ({ bed, expect }) => {
-	const { stdout } = await new OldFolder(bed, "3bfcfd84-plans").run("test 1750009 --iterations 4000 --nice 0 --json");
+	const { stdout } = await new OldFolder(bed, "1.10.0-plans").run("test 1750009 --iterations 4000 --nice 0 --json");
 	expect(JSON.parse(stdout)).toMatchObject({ res64: "6775C17BF8421F53", "shift-count": 436_958 });
 });

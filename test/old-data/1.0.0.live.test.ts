@@ -1,4 +1,4 @@
-// The folders of a node, of `work` and of a class, as release 5d7c0fbf left them.
+// A node, `work` and a class of 1.0.0 keep their keys and results, and half-done work continues.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
@@ -32,7 +32,7 @@ async function run(...args: string[]): Promise<{ stdout: string; stderr: string 
 }
 
 it("a node keeps its key, its results, its trust, its reservations and its proofs", async () => {
-	const folder = copyOf("5d7c0fbf/data");
+	const folder = copyOf("1.0.0/data");
 	const proofs = (): string[] =>
 		readdirSync(join(folder, "node-22200", "proofs")).filter((name) => name.endsWith(".proof"));
 	const proofsBefore = proofs();
@@ -56,13 +56,13 @@ it("a node keeps its key, its results, its trust, its reservations and its proof
 		});
 	await node.end("SIGTERM");
 	expect(parseResults((await run("results", "--data-dir", folder)).stdout)).toMatchObject(
-		parseResults(read(import.meta.dirname, "5d7c0fbf", "expected-results.txt")),
+		parseResults(read(import.meta.dirname, "1.0.0", "expected-results.txt")),
 	);
 	expect(proofs()).toEqual(proofsBefore);
 });
 
 it("a node continues its test with the residues for its proof", { tags: "long" }, async () => {
-	const folder = copyOf("5d7c0fbf/data");
+	const folder = copyOf("1.0.0/data");
 	const range = ["--data-dir", folder, "--from", "216103", "--to", "216103"];
 	await run(...range, "--id=22200", `--port=${await freePorts()}`, "--prove-above=0", "--nice=0", "--exit-when-done");
 	await run("results", "--node=22200", ...range, "--export", folder);
@@ -72,7 +72,7 @@ it("a node continues its test with the residues for its proof", { tags: "long" }
 });
 
 it("a node divides its cores as it has measured", async () => {
-	const folder = copyOf("5d7c0fbf/data");
+	const folder = copyOf("1.0.0/data");
 	const file = join(folder, "node-22200", "cores.json");
 	writeFileSync(file, read(file).replace("AMD EPYC", cpus()[0]?.model.trim() ?? process.arch));
 
@@ -82,8 +82,8 @@ it("a node divides its cores as it has measured", async () => {
 });
 
 it("work continues the second stage of P-1", { tags: "long" }, async () => {
-	const folder = copyOf("5d7c0fbf-work");
-	copyOf("5d7c0fbf-work/data", join(folder, "gimps-data"));
+	const folder = copyOf("1.0.0-work");
+	copyOf("1.0.0-work/data", join(folder, "gimps-data"));
 
 	const { stdout, stderr } = await run("work", "--dir", folder, "--exit-when-done", "--nice=0", "--memory=1");
 	expect(stderr).toContain("262034");
@@ -92,7 +92,7 @@ it("work continues the second stage of P-1", { tags: "long" }, async () => {
 });
 
 it("a class keeps its students and their results", async () => {
-	const folder = copyOf("5d7c0fbf-class");
+	const folder = copyOf("1.0.0-class");
 	const [http, port, basePort] = [await freePorts(), await freePorts(), await freePorts(PORT_OFFSET + 3)];
 	// Node ids are ports, and those of the folder may be in use.
 	const moved = (name: string): string =>

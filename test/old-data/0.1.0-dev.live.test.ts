@@ -1,4 +1,4 @@
-// Data of earlier versions can still be used. Each folder here was written by an earlier version.
+// Saves, proofs, ledgers and work folders from before 0.1.0 keep their results, and their tests continue.
 import { cpSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -28,7 +28,7 @@ describe("tests that an earlier version started", () => {
 	let engine: Engine;
 
 	beforeAll(async () => {
-		dataDir = copyOf("2fa68cd/data", "c70e0f1/data", "38ed27a/data", "145f3b7/data");
+		dataDir = copyOf("0.1.0-dev1/data", "0.1.0-dev2/data", "0.1.0-dev3/data", "0.1.0-dev5/data");
 		engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, onLog: (line) => logged.push(line) });
 	});
 	afterAll(async () => {
@@ -71,17 +71,17 @@ describe("tests that an earlier version started", () => {
 	});
 
 	it("have valid proofs", async () => {
-		const verdict = await engine.verifyProof(fileURLToPath(new URL("c70e0f1/M10007-3.proof", import.meta.url)));
+		const verdict = await engine.verifyProof(fileURLToPath(new URL("0.1.0-dev2/M10007-3.proof", import.meta.url)));
 		expect(verdict).toMatchObject({ refusal: null, res64: "81FDA3E5F3D030EF" });
 	});
 });
 
 describe("databases of earlier versions", () => {
 	it.each([
-		["c70e0f1", 235, 3, "H9VKUenS413zXFNrIs1UKC4afN1765X7kTpg1tcvfsk"],
-		["38ed27a", 195, 2, "1NPZ1ouPGHBA8pHMmNr-Fg7DmZfS8--l0rfhf7jspfo"],
-		["c890faa", 149, 1, "NNTAqwBb22HsHAeSsNYj-BbhBxuKWg81s0pGEywtymw"],
-		["145f3b7", 587, 6, "nxMGKdBsoCACbPYZRjGon3F1fJaQRQe2IlNORXldBVk"],
+		["0.1.0-dev2", 235, 3, "H9VKUenS413zXFNrIs1UKC4afN1765X7kTpg1tcvfsk"],
+		["0.1.0-dev3", 195, 2, "1NPZ1ouPGHBA8pHMmNr-Fg7DmZfS8--l0rfhf7jspfo"],
+		["0.1.0-dev4", 149, 1, "NNTAqwBb22HsHAeSsNYj-BbhBxuKWg81s0pGEywtymw"],
+		["0.1.0-dev5", 587, 6, "nxMGKdBsoCACbPYZRjGon3F1fJaQRQe2IlNORXldBVk"],
 	])("of %s are read completely", (commit, records, ownBatches, key) => {
 		const folder = join(copyOf(`${commit}/data`), "node-24060");
 		const reader = new DatabaseReader(folder);
@@ -130,13 +130,13 @@ describe.concurrent("nodes of earlier versions", () => {
 	}
 
 	it("continue the test that they had started, even if this version would choose another kind", async () => {
-		const records = await searchRange(copyOf("c70e0f1/data"), [44_501, 44_501], ["--prove-above", "0"]);
+		const records = await searchRange(copyOf("0.1.0-dev2/data"), [44_501, 44_501], ["--prove-above", "0"]);
 		expect(records).toHaveLength(236);
 		expect(records.at(-1)).toMatchObject({ exponent: 44_501, kind: "LL", res64: "40755C45A05FA7C0", shift: 38_032 });
 	});
 
 	it("keep their database after a user has opened it with SQLite", async () => {
-		const folder = copyOf("c890faa/data");
+		const folder = copyOf("0.1.0-dev4/data");
 		const database = new DatabaseSync(join(folder, "node-24060", "ledger.sqlite"));
 		database.exec("ANALYZE; CREATE INDEX mine ON pages (high)");
 		database.close();
@@ -147,13 +147,13 @@ describe.concurrent("nodes of earlier versions", () => {
 	});
 
 	it("that were stopped before their first signed batch can sign it without peers, and still accept their network key", async () => {
-		const key = fileURLToPath(new URL("38ed27a/club.key", import.meta.url));
-		const records = await searchRange(copyOf("c890faa-first/data"), [20_000, 20_100], ["--network-key", key]);
+		const key = fileURLToPath(new URL("0.1.0-dev3/club.key", import.meta.url));
+		const records = await searchRange(copyOf("0.1.0-dev4-first/data"), [20_000, 20_100], ["--network-key", key]);
 		expect(records).toHaveLength(7);
 	});
 
 	it("left work lists that can be completed", async () => {
-		const folder = copyOf("38ed27a-work");
+		const folder = copyOf("0.1.0-dev3-work");
 		renameSync(join(folder, "data"), join(folder, "gimps-data"));
 
 		const args = ["--dir", folder, "--user", "me", "--computer", "lab7", "--nice", "0"];
@@ -176,7 +176,7 @@ describe.concurrent("nodes of earlier versions", () => {
 		"left a prime in its confirmation run, which is resumed; the result is written only once",
 		{ tags: "long" },
 		async () => {
-			const folder = copyOf("0c06947c-work");
+			const folder = copyOf("0.1.0-dev6-work");
 			renameSync(join(folder, "data"), join(folder, "gimps-data"));
 
 			const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);

@@ -1,4 +1,4 @@
-// The folders of a node and of `work`, as release 0928ff9b left them.
+// A node of 0.1.0 keeps its key, results, trust and lists, and `work` continues its test and P-1.
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
@@ -16,12 +16,12 @@ const parseLines = (text: string) =>
 
 it("a node keeps its key, its results, its trust and its imported lists", async () => {
 	const folder = bed.folder();
-	cpSync(fixture("0928ff9b", "data"), folder, { recursive: true });
+	cpSync(fixture("0.1.0", "data"), folder, { recursive: true });
 	const results = bed.run(["results", "--data-dir", folder, "--node", "34200"]);
 	await results.ended;
 	const withoutProgram = (text: string) => parseLines(text).map((result) => ({ ...result, program: undefined }));
 	expect(withoutProgram(results.stdout)).toMatchObject(
-		withoutProgram(readFileSync(fixture("0928ff9b", "expected-results.txt"), "utf8")),
+		withoutProgram(readFileSync(fixture("0.1.0", "expected-results.txt"), "utf8")),
 	);
 
 	const node = await bed.node(["--data-dir", folder, "--id", "34200", "--from", "21000", "--to", "60800"]);
@@ -36,8 +36,8 @@ it("a node keeps its key, its results, its trust and its imported lists", async 
 
 it("work continues a test with the residues for its proof, and P-1", { tags: "long" }, async () => {
 	const folder = bed.folder();
-	cpSync(fixture("0928ff9b-work", "data"), join(folder, "gimps-data"), { recursive: true });
-	cpSync(fixture("0928ff9b-work", "worktodo.txt"), join(folder, "worktodo.txt"));
+	cpSync(fixture("0.1.0-work", "data"), join(folder, "gimps-data"), { recursive: true });
+	cpSync(fixture("0.1.0-work", "worktodo.txt"), join(folder, "worktodo.txt"));
 
 	const work = bed.run(["work", "--dir", folder, "--exit-when-done", "--nice", "0"]);
 	expect(await work.ended, work.stderr).toEqual({ code: 0, signal: null });

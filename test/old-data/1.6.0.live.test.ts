@@ -1,4 +1,4 @@
-// A LAN node's folder, two saves and two work folders, as release 1.6.0 wrote them.
+// A LAN node and two work folders of 1.6.0 keep their results, and its saves resume.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -11,7 +11,7 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 it("a node keeps its results, and when it last saw its peers", async () => {
-	const old = new OldFolder(bed, "5b54469b");
+	const old = new OldFolder(bed, "1.6.0");
 	expect(parseResults((await old.run("results --all")).stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 
 	const database = await openNodeDatabase({
@@ -25,7 +25,7 @@ it("a node keeps its results, and when it last saw its peers", async () => {
 });
 
 it("a test resumes after a round-off error", async () => {
-	const folder = new OldFolder(bed, "5b54469b-stages/margin");
+	const folder = new OldFolder(bed, "1.6.0-stages/margin");
 	const save = join(folder.path, "gimps-data/tests/M10200007-prp-30.save");
 	writeFileSync(save, gunzipSync(readFileSync(`${save}.gz`)));
 	const { stdout } = await folder.run("test 10200007 --type prp --iterations 30 --json");
@@ -33,18 +33,18 @@ it("a test resumes after a round-off error", async () => {
 });
 
 it("a stage 2 beyond 10^9 finds its factor", async () => {
-	const folder = new OldFolder(bed, "5b54469b-stages/large-b2");
+	const folder = new OldFolder(bed, "1.6.0-stages/large-b2");
 	expect((await folder.run("factor 24151 --b1 100 --b2 2000000000 --memory 200")).stdout).toContain("216922398223");
 });
 
 it("a result that was appended after the switch from Prime95 stays unsent", async () => {
-	const folder = new OldFolder(bed, "5b54469b-work/switched");
+	const folder = new OldFolder(bed, "1.6.0-work/switched");
 	await folder.run("work --exit-when-done");
 	expect(JSON.parse((await folder.run("status --json")).stdout)).toMatchObject({ unsent: { results: 1 } });
 });
 
 it("paused work resumes with its proof, and keeps a set-aside line", async () => {
-	const folder = new OldFolder(bed, "5b54469b-work/held");
+	const folder = new OldFolder(bed, "1.6.0-work/held");
 	await folder.run("resume");
 	await folder.run("work --exit-when-done --proof-power 2");
 	expect(folder.resultsIn("results.json.txt")).toMatchObject([

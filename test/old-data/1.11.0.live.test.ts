@@ -1,5 +1,5 @@
-// What release 1.11.0 wrote. Rita, a relay, stored nine of Dan's proofs, and Dan then exported five. In 9044151d-work,
-// `work` was killed after `leave` and before its first save. Both saves of tests were written with AVX-512.
+// Members, `work` and a class of 1.11.0 keep their results and proofs, and saves written with AVX-512 resume anywhere.
+// The relay Rita has nine of Dan's proofs, five of them exported. 1.11.0-work is leaving, and has no save yet.
 import { renameSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -28,7 +28,7 @@ async function proofsAtRisk(old: OldFolder, dataDir: string): Promise<Set<string
 }
 
 test("a relay keeps its key, results and proofs, including those that were only exported", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d");
+	const old = new OldFolder(bed, "1.11.0");
 	const { stdout } = await old.run("results --data-dir rita --node 20200 --all");
 	expect(parseResults(stdout)).toMatchObject(old.resultsIn("expected-results.txt"));
 
@@ -39,13 +39,13 @@ test("a relay keeps its key, results and proofs, including those that were only 
 });
 
 test("the member that exported proofs keeps them until their upload", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d");
+	const old = new OldFolder(bed, "1.11.0");
 	await (await startNode(old, DAN)).logged("range settled");
 	expect((await proofsAtRisk(old, "dan")).size).toBe(9);
 });
 
 test("a work folder that was leaving finishes what it promised, even without a save", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d-work");
+	const old = new OldFolder(bed, "1.11.0-work");
 	const { stdout } = await old.run("work --nice 0");
 	expect(parseResults(stdout)).toMatchObject([
 		{ exponent: 132_059, res64: "C21AF3A480E6D2B8" },
@@ -56,7 +56,7 @@ test("a work folder that was leaving finishes what it promised, even without a s
 
 // node_exporter reports an error if two files give a metric different help texts.
 test("the metrics of work keep their series and help texts", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d-work");
+	const old = new OldFolder(bed, "1.11.0-work");
 	const form = (): string[] =>
 		old
 			.read("gimps.prom")
@@ -72,7 +72,7 @@ test("the metrics of work keep their series and help texts", async ({ bed, expec
 });
 
 test("a class keeps each student's furthest result", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d-class");
+	const old = new OldFolder(bed, "1.11.0-class");
 	const [http, port, basePort] = [await freePorts(), await freePorts(), await freePorts(PORT_OFFSET + 3)];
 	// Node ids are ports, and those of the folder may be in use.
 	const moved = (file: string): string =>
@@ -93,7 +93,7 @@ test("a class keeps each student's furthest result", async ({ bed, expect }) => 
 });
 
 test("the primes of a broadcast storm keep their hops and times", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d-storm");
+	const old = new OldFolder(bed, "1.11.0-storm");
 	const node = await startNode(old, "--id 20200 --workers 0 --search alone --forget-peers");
 	await expect
 		.poll(async () => (await node.fetch("/nodes/finds")).json())
@@ -104,7 +104,7 @@ test("the primes of a broadcast storm keep their hops and times", async ({ bed, 
 });
 
 test("a node on a LAN keeps its key, and finishes its test with the same proof", async ({ bed, expect }) => {
-	const old = new OldFolder(bed, "9044151d-lan");
+	const old = new OldFolder(bed, "1.11.0-lan");
 	const port = await freePorts();
 	renameSync(join(old.path, "gimps-data/node-20200"), join(old.path, `gimps-data/node-${port}`));
 
@@ -119,6 +119,6 @@ test("a node on a LAN keeps its key, and finishes its test with the same proof",
 });
 
 test("a test continues beside a plan for AVX-512", async ({ bed, expect }) => {
-	const { stdout } = await new OldFolder(bed, "9044151d-plans").run("test 1750009 --iterations 40000 --nice 0 --json");
+	const { stdout } = await new OldFolder(bed, "1.11.0-plans").run("test 1750009 --iterations 40000 --nice 0 --json");
 	expect(JSON.parse(stdout)).toMatchObject({ res64: "0BAA62707AB83209", "shift-count": 217_216 });
 });
