@@ -89,12 +89,13 @@ describe("proofs on the command line", () => {
 		"the power depends on the disk of the data folder, also if the folder does not exist yet",
 		skipFor(obstacle),
 		async () => {
-			const disk = await SmallDisk.open(temporaryFolder(), 300);
+			const disk = await SmallDisk.open(temporaryFolder(), 1_500);
 			try {
 				const [nsenter, ...args] = [...disk.program, process.execPath, CLI];
-				const test = ["test", "4409", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
+				// Each residue of this exponent fills one block of the disk.
+				const test = ["test", "32467", "--type", "prp", "--proof-power", "9", "--data-dir", join(disk.folder, "new")];
 				const { status, stderr } = spawnSync(nsenter, [...args, ...test], { encoding: "utf8", env: ENVIRONMENT });
-				expect(stderr).toContain("a proof of power 8 instead of 9, because only 265 KiB of disk space can be used");
+				expect(stderr).toMatch(/a proof of power 8 instead of 9, because only 1\.2\d MiB of disk space can be used/);
 				expect(status).toBe(0);
 			} finally {
 				await disk.close();

@@ -55,7 +55,7 @@ async function start() {
 
 it("a pause returns once the test is saved, and the test continues from there when the last pause ends", async () => {
 	const { engine, computation, search } = await start();
-	const iteration = () => computation.tests.running().find(({ stage }) => stage === "PRP")?.iteration ?? 0;
+	const iteration = () => computation.tests.running().find(({ iterations }) => iterations === EXPONENT)?.iteration ?? 0;
 	search();
 	await expect.poll(iteration).toBeGreaterThan(0);
 	const before = iteration();
