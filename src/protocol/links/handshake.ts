@@ -152,7 +152,8 @@ export class Handshake {
 
 	#send(link: PeerLink, payloads: readonly IdentityPayload[]): void {
 		const { gossip, links } = this.#dependencies;
-		for (const { msg_type, data } of payloads)
+		for (const { msg_type, data } of payloads) {
 			links.send(link, gossip.createMessage(msg_type, data) as IdentityMessage);
+		}
 	}
 }

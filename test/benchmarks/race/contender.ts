@@ -81,7 +81,7 @@ export class Contender {
 		const rates = this.#samplesByWorker.map((all) => {
 			const samples = all.filter(({ at }) => at > beganAt);
 			if (samples.length < 2) throw new Error("a whole run reported too little progress: choose longer work");
-			return (samples.at(-1)!.done - samples[0]!.done) / (samples.at(-1)!.at - samples[0]!.at);
+			return (samples.at(-1).done - samples[0]!.done) / (samples.at(-1).at - samples[0]!.at);
 		});
 		return 1 / rates.reduce((sum, rate) => sum + rate);
 	}

@@ -90,8 +90,9 @@ async function main(): Promise<void> {
 	printRow(columns.map(() => "---"));
 
 	const results: Round[][] = [];
-	for (const work of [...kinds].flatMap((kind) => listWork(kind, { ...options, hasAllCores })))
+	for (const work of [...kinds].flatMap((kind) => listWork(kind, { ...options, hasAllCores }))) {
 		results.push(await measure(work));
+	}
 	if (options.only === "sweep") printSummary(results);
 
 	if (missingLengths.size > 0) {
@@ -173,7 +174,7 @@ async function startAll(work: Work): Promise<string[]> {
 		const path = program.replace(/:untuned$/, "");
 		const settings = { avx2: options.avx2, tunes: path === program && !options.untuned && !isBusy };
 		folders.push(mkdtempSync(join(folder, "program-")));
-		const command = commandFor(path, work, folders.at(-1)!, settings);
+		const command = commandFor(path, work, folders.at(-1), settings);
 		const contender = new Contender([...pinning, ...command], work, isBusy);
 		contenders.push(contender);
 		await contender.warmUp();

@@ -212,7 +212,9 @@ test.for([
 ] as const)("a roster %s gets only the notes that apply", async ([, bytes, expected]) => {
 	const roster = { "submission_metadata.yml": bytes as unknown as string };
 	const { notes } = await read({ ...solutionsAt(["submission_7/respond.py", "submission_8/respond.py"]), ...roster });
-	expect(notes.filter((note) => note.startsWith("c/submission_metadata.yml"))).toEqual(expected.map((note) => expect.stringMatching(note)));
+	expect(notes.filter((note) => note.startsWith("c/submission_metadata.yml"))).toEqual(
+		expected.map((note) => expect.stringMatching(note)),
+	);
 });
 
 test.each([

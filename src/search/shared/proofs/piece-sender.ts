@@ -55,8 +55,9 @@ export class PieceSender {
 	onTimer(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
 		for (const [id, { data, to }] of this.#unsent) {
-			if (this.#dependencies.journals.partners.get(to.link) === undefined || this.send(now, to, data))
+			if (this.#dependencies.journals.partners.get(to.link) === undefined || this.send(now, to, data)) {
 				this.#unsent.delete(id);
+			}
 		}
 	}
 
