@@ -39,8 +39,8 @@ function define(command: "pause" | "resume", describe: string): Command {
 		handler: async (config, argv) => {
 			const { dir } = config;
 			checkFolder(dir);
-			const forMs =
-				typeof argv["for"] === "string" ? parseOption(duration, { source: "--for", text: argv["for"] }) : undefined;
+			const span = argv["for"]?.toString();
+			const forMs = span === undefined ? undefined : parseOption(duration, { source: "--for", text: span });
 
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };

@@ -91,8 +91,12 @@ test("a bare join resumes the club, and a pause ends by itself after a restart",
 	await expect.poll(() => existsSync(join(cwd, "gimps-data/invitation.txt"))).toBe(true);
 
 	expect((await finished(bed, cwd, "pause --for 2", 2)).stderr).toMatch(/--for.*such as 30m, 2h or 1d/);
+	expect((await finished(bed, cwd, "pause --for 1h --for 2h", 2)).stderr).toMatch(/--for.*not "1h,2h"/);
 	expect((await finished(bed, cwd, "pause --for 1h30m")).stderr).toMatch(/until \d+ \w+ \d{4}/);
 	await first.end("SIGTERM");
+
+	expect((await finished(bed, cwd, "join", 2)).stderr).toContain(`has node-${port}: repeat the --port`);
+	expect(existsSync(join(cwd, "gimps-data/node-5001"))).toBe(false);
 
 	const second = bed.run(["join", ...options], { cwd });
 	expect((await second.logged("node paused"))["reason"]).toMatch(/^until \d+ \w+ \d{4}/);
