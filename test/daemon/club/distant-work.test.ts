@@ -52,7 +52,17 @@ test.each([
 	[[], null],
 ])("for a search from 2, work at %j is distant: %j", (blocks, expected) => {
 	const status = { keys: [], leases: [{ key: "a", blocks, until: 0 }], reservations: [], frontier: 5_000 };
-	expect(distantWork(status, { from: 2, to: null })).toBe(expected);
+	expect(distantWork(status, { from: 2, to: null }, [])).toBe(expected);
+});
+
+test.each([
+	["trusted", 9_900, null],
+	["trusted", 150_000, 150_041],
+	["own", 9_900, 150_041],
+] as const)("beside a %s key that has signed the range from %i, distant work is %j", (trust, from, expected) => {
+	const shared = { keys: [], leases: [{ key: "a", blocks: [150_041], until: 0 }], reservations: [], frontier: null };
+	const status = { activity: "working", role: "member", load: "busy", from, to: from + 300 } as const;
+	expect(distantWork(shared, { from: 9_900, to: 10_200 }, [{ trust, isPresent: true, status }])).toBe(expected);
 });
 
 test("only an unknown prime is called new, and only once", () => {
