@@ -4,7 +4,7 @@
 import { statSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { sanitize } from "../../common/printable-name.ts";
-import { hasMarker } from "../../control/markers.ts";
+import { describePauseEnd, hasMarker, pauseEndIn } from "../../control/markers.ts";
 import { describeWhereabouts, findOccupants, isRunning } from "../../control/occupants.ts";
 import { formatShare } from "../../status/describe/running-tests.ts";
 import { abandonedTests, type Folder, withSavedTests } from "../../daemon/abandoned-saves.ts";
@@ -81,7 +81,10 @@ function describeTests({ tests, folder }: Folder): string {
 				`M${exponent} at ${formatShare(done)}${done === 1 ? " (awaits its confirmation or proof)" : ""}`,
 		).join(", ") || "none";
 	const markers = (["paused", "leaving"] as const).filter((marker) => hasMarker(folder, marker));
-	return [saved, ...markers].join("; ");
+	const end = pauseEndIn(folder);
+	const describe = (marker: string): string =>
+		marker === "paused" && end !== Infinity ? `paused until ${describePauseEnd(end)}` : marker;
+	return [saved, ...markers.map(describe)].join("; ");
 }
 
 function advice(all: readonly Folder[]): string[] {
