@@ -14,7 +14,14 @@ describe("a key", () => {
 		const [ann, bob] = [node.trusted("ann"), node.author("bob")];
 		bob.publish(ll(B), ll(C), ll(D), ll(A));
 		ann.publish(ll(B), ll(C));
-		expect(bob.status).toEqual({ key: bob.key, trust: "untrusted", batches: 1, records: 4, confirmed: 2 });
+		expect(bob.status).toEqual({
+			key: bob.key,
+			confirmedExponents: [B, C],
+			trust: "untrusted",
+			batches: 1,
+			records: 4,
+			confirmed: 2,
+		});
 		expect(node.core.isSettled(A)).toBe(false);
 
 		node.clear();
