@@ -197,3 +197,27 @@ test.concurrent("without the optional package a node runs normally, and --join e
 		/^gimps-node: the swarm needs the optional package hyperdht: .*--include=optional.*\n$/,
 	);
 });
+
+test(
+	"a club's always-on member warns of being alone only until it has met a member",
+	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
+	async ({ bed, expect }) => {
+		const keyFile = join(bed.folder(), "network.key");
+		writeFileSync(keyFile, formatNetworkKey(randomBytes(32)), { mode: 0o600 });
+		const club = [...joining("night"), "--network-key", keyFile];
+		const relay = await bed.node([...club, "--workers", "0"]);
+		const warnings = async (): Promise<readonly string[]> => (await relay.state()).hunt!.warnings;
+		await expect.poll(warnings).toEqual([expect.stringMatching(/^No peer is connected/)]);
+
+		const laptop = await bed.node([...club, "--workers", "1", "--from", "4423", "--to", "4423"]);
+		await until("the relay has a result", async () =>
+			(await relay.state()).search.standing.some(({ state, records }) => state !== "own" && records > 0),
+		);
+		await laptop.end("SIGTERM");
+		await until("the relay is alone, and has stopped dialling", async () => {
+			const { links, addresses } = await relay.state();
+			return links.length === 0 && addresses!.some(({ state }) => state === "failed");
+		});
+		expect(await warnings()).toEqual([]);
+	},
+);
