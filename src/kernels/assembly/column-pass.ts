@@ -35,8 +35,10 @@ import {
 	resumeColumns,
 	suspendColumns,
 	suspendColumnsChecked,
+	suspendColumnsTripling,
 	turnColumns,
 	turnColumnsChecked,
+	turnColumnsTripling,
 	turnShort,
 	wrapCarries,
 } from "./turn.ts";
@@ -48,7 +50,7 @@ declare const MAX_SHORT_WORDS: i32;
 const FAST_CARRY = 0;
 /** Carry propagation that measures the round-off error of every word. */
 const CHECKED_CARRY = 1;
-/** Like CHECKED_CARRY, but also multiplies the number by 3. */
+/** Like FAST_CARRY, but also multiplies the number by 3. */
 const TRIPLING_CARRY = 2;
 
 const ITERATIONS_PER_CHECK = 256;
@@ -59,14 +61,17 @@ let iterationsUntilCheck: i32 = 0;
  * check.
  */
 export function prepareCarry(operation: i32, iteration: i32): i32 {
+	if (operation == OPERATION.raise) {
+		if (load<i32>(g_raiseBits + iteration * I32_BYTES) != 0) return TRIPLING_CARRY;
+	}
+
 	let carryKind: i32 = FAST_CARRY;
 	if (iterationsUntilCheck == 0) {
 		carryKind = CHECKED_CARRY;
 		iterationsUntilCheck = ITERATIONS_PER_CHECK;
 	}
 	iterationsUntilCheck--;
-	if (operation != OPERATION.raise) return carryKind;
-	return load<i32>(g_raiseBits + iteration * I32_BYTES) == 0 ? carryKind : TRIPLING_CARRY;
+	return carryKind;
 }
 
 /** Runs the whole column pass in a single thread. */
@@ -109,10 +114,11 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 		let columns = g_groupColumns;
 		let weights = columnWeightsOf(group);
 		let flags = flagsOf(group);
-		const triples: i32 = carryKind == TRIPLING_CARRY ? 1 : 0;
 		if (group == firstGroup) {
 			if (carryKind == FAST_CARRY) suspendColumns(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
-			else suspendColumnsChecked(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch, triples);
+			else if (carryKind == CHECKED_CARRY)
+				suspendColumnsChecked(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
+			else suspendColumnsTripling(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
 			// Continue with the second column.
 			columns--;
 			data += COMPLEX_BYTES;
@@ -120,7 +126,9 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 			flags += flagBytesPerColumn();
 		}
 		if (carryKind == FAST_CARRY) turnColumns(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
-		else turnColumnsChecked(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch, triples);
+		else if (carryKind == CHECKED_CARRY)
+			turnColumnsChecked(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
+		else turnColumnsTripling(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
 
 		if (group != firstGroup) columnForward(start);
 	}

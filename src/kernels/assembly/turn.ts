@@ -26,8 +26,6 @@ declare type ColumnsFunction = (
 	flags: usize,
 	/** The bytes from the flags of one row to those of the next. */
 	flagPitch: usize,
-	/** Only for the two ...Checked functions: 1 to multiply the number by 3, otherwise 0. */
-	triples?: i32,
 ) => void;
 
 /** Ends one squaring and begins the next: the last inverse FFT stage, carry propagation and the first forward stage. */
@@ -40,6 +38,9 @@ export declare const resumeColumns: ColumnsFunction;
 /** The ...Checked variants also measure the round-off error of every word. */
 export declare const turnColumnsChecked: ColumnsFunction;
 export declare const suspendColumnsChecked: ColumnsFunction;
+/** The ...Tripling variants also multiply the number by 3. */
+export declare const turnColumnsTripling: ColumnsFunction;
+export declare const suspendColumnsTripling: ColumnsFunction;
 
 /** Before the first squaring: weights the words, and does the forward stage. It ignores `carries`. */
 export declare const loadColumns: ColumnsFunction;

@@ -29,7 +29,7 @@ export function emitShortTurn(e: Emitter, rows: number): void {
 		const inEachRow = e.stridedAddresses("pitch", rows);
 		const emitStep = (mode: Mode, carries: readonly Vector[]): void => {
 			// The DFT takes one input from every row, so `bands` equals `rows`. The round-off error is only sampled.
-			const turn = { bands: rows, mode, isChecked: false, hasWeightTable: true };
+			const turn = { bands: rows, mode, carryKind: "", hasWeightTable: true } as const;
 			emitColumn(e, turn, { constants, roundOff, carries }, inEachRow("data"));
 		};
 
