@@ -115,20 +115,26 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 		let weights = columnWeightsOf(group);
 		let flags = flagsOf(group);
 		if (group == firstGroup) {
-			if (carryKind == FAST_CARRY) suspendColumns(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
-			else if (carryKind == CHECKED_CARRY)
+			if (carryKind == FAST_CARRY) {
+				suspendColumns(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
+			} else if (carryKind == CHECKED_CARRY) {
 				suspendColumnsChecked(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
-			else suspendColumnsTripling(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
+			} else {
+				suspendColumnsTripling(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
+			}
 			// Continue with the second column.
 			columns--;
 			data += COMPLEX_BYTES;
 			weights += COLUMN_WEIGHTS_BYTES;
 			flags += flagBytesPerColumn();
 		}
-		if (carryKind == FAST_CARRY) turnColumns(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
-		else if (carryKind == CHECKED_CARRY)
+		if (carryKind == FAST_CARRY) {
+			turnColumns(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
+		} else if (carryKind == CHECKED_CARRY) {
 			turnColumnsChecked(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
-		else turnColumnsTripling(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
+		} else {
+			turnColumnsTripling(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
+		}
 
 		if (group != firstGroup) columnForward(start);
 	}
