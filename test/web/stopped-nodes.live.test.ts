@@ -103,13 +103,22 @@ describe("stopped nodes", skipFor(noBrowser), () => {
 	});
 
 	test("a dashboard without a password shows nothing of a node that had one", async () => {
-		const [cwd, first, http] = [bed.folder(), await freePorts(2), await freePorts()];
+		const [cwd, first, http] = [bed.folder(), await freePorts(3), await freePorts()];
 		const locked = await startNode(cwd, first, `${LOW} --exit-when-done`, { GIMPS_NODE_HTTP_PASSWORD: "sesame" });
 		const open = await startNode(cwd, first + 1, `${HIGH} --exit-when-done`);
 		await Promise.all([locked.ended, open.ended]);
 
-		await startDashboard(cwd, http);
+		const dashboard = await startDashboard(cwd, http);
 		const { page } = await openPage(browser, `http://127.0.0.1:${http}/`);
 		await expect.poll(() => rangesOn(page)).toEqual([expect.stringContaining("M4423")]);
+
+		// A cluster's dashboard shows the same, although neither node belongs to it.
+		await dashboard.end("SIGTERM");
+		await run(cwd, `cluster --nodes 1 --base-port ${first + 2} --http ${http} --nice 0 --from 9680 --to 9690`).printed(
+			"dashboard:",
+		);
+		await expect
+			.poll(() => rangesOn(page))
+			.toEqual([expect.stringContaining("M4423"), expect.stringContaining("M9689")]);
 	});
 });
