@@ -429,7 +429,7 @@ class Node:
         message = self.new("PRIME", 2, p)
         self.verified.add(p)
         self.largest, self.finder, self.largest_message = p, self.id, message
-        for link in self.chosen.values():
+        for link in list(self.chosen.values()):
             self.write(link, message)
 
 
