@@ -31,7 +31,7 @@ export const WORK_OPTIONS = {
 			read: shellCommand,
 		},
 		"on-warning": {
-			help: "shell command to run once when a warning of status has lasted; GIMPS_WARNING holds its sentence, and GIMPS_WARNING_KIND its kind",
+			help: "shell command to run once when a warning lasts; GIMPS_WARNING holds its sentence",
 			read: shellCommand,
 		},
 		status: { help: "write progress to this JSON file every 5 seconds", read: path },

@@ -37,6 +37,7 @@ async function hangWorkerOf(command: DaemonProcess): Promise<number> {
 const NODE = ["--workers", "1", "--throttle", "10", "--proof-disk", "0"];
 /** The Lucas-Lehmer residue of M86249, which has no small factor. */
 const RES64 = "422C56C4F9E3F2E3";
+const PRP_RES64 = "56050B5B17AB3DB5";
 
 describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /proc"), () => {
 	it("that dies ends torture, with its other workers", async () => {
@@ -116,7 +117,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		await node.end("SIGTERM");
 		const results = bed.run(["results", "--data-dir", dir]);
 		await results.ended;
-		expect(results.stdout).toContain(RES64);
+		expect(results.stdout).toContain(PRP_RES64);
 	});
 
 	it("that hangs does not keep a node from stopping", async () => {

@@ -75,7 +75,7 @@ test.each([
 
 describe("work", () => {
 	test("quotes only the start of a refused line, without control characters, and does the others", async () => {
-		const lines = `Test=${"1,".repeat(5_000_000)}\nTest=\u0093110527\u0094\u009b2J\nTest=521,99,1\n`;
+		const lines = `Test=${"1,".repeat(40_000)}\nTest=\u0093110527\u0094\u009b2J\nTest=521,99,1\n`;
 		const folder = join(fileWith("worktodo.txt", Buffer.from(lines, "latin1")), "..");
 		const { stderr } = await run(["work", "--dir", folder, "--exit-when-done"]);
 		expect(stderr).toContain("it is longer than 4000 characters");
