@@ -25,14 +25,15 @@ it("the reference has every log line, with its fields", async () => {
 		const pattern = new RegExp(`^events\\.${event}(?:<\\w+>)?\\.(\\w+)$`);
 		const fields = new Set(paths.flatMap((path) => pattern.exec(path)?.[1] ?? []));
 		const template = typeof sentence === "string" ? sentence : sentence((field) => `{${field}}`).replace("NaN", "…");
+		const eventName = event === text.replaceAll(" ", "-") ? "" : ` (${code(event)})`;
 		const meaning = [`*${template.replaceAll(/[[\]]/g, "").replaceAll("*", "\\*")}*`, LOG_NOTES[event]]
 			.filter(Boolean)
 			.join("<br>");
-		return [code(text), code(event), [...fields].map(code).join(", "), meaning];
+		return [code(text) + eventName, [...fields].map(code).join(", "), meaning];
 	};
 	await expectPage("logs", [
 		"# Log lines",
-		"Every line of [the JSON log](../running/monitoring.md) has pino's `level`, `time`, `pid`, `hostname` and `msg`, and a node's lines have its id as `node`. Each field has one type. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields under the event name.",
+		"Every line of [the JSON log](../running/monitoring.md) has pino's `level`, `time`, `pid`, `hostname` and `msg`, and a node's lines have its id as `node`. Each field has one type. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields as an event, whose name is the `msg` with hyphens for spaces, unless another follows in parentheses.",
 		"If stderr goes to the same file as the log, whatever is printed there becomes the field `text` of a `stderr` line.",
 		"## fatal: the process exits",
 		table(
@@ -44,7 +45,7 @@ it("the reference has every log line, with its fields", async () => {
 		),
 		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
 			`## ${level}: ${meaning}`,
-			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
+			table(["msg", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
 		]),
 	]);
 });

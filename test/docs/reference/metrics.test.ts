@@ -15,6 +15,9 @@ const kindsTable = (kinds: Readonly<Record<string, string>>): string =>
 	);
 
 it("the reference has every metric", async () => {
+	const { shared = [], own = [] } = Object.groupBy(Object.entries(WORK_WARNING_KINDS), (entry) =>
+		Object.entries(NODE_WARNING_KINDS).some((other) => other.join() === entry.join()) ? "shared" : "own",
+	);
 	await expectPage("metrics", [
 		"# Metrics",
 		"A node with `--http PORT` serves `GET /metrics` [for Prometheus](../running/monitoring.md). Every metric also has the labels `node` and `name`. Once a counter's label has 64 distinct values, new ones are counted as `other`. The usual `process_` and `nodejs_` metrics describe the daemon, excluding its compute processes.",
@@ -38,7 +41,7 @@ it("the reference has every metric", async () => {
 			HEADER,
 			WORK_METRICS.map(([name, help, , label]) => [code(`gimps_work_${name}`), code(label), help]),
 		),
-		"`gimps_work_warnings` has these kinds:",
-		kindsTable(WORK_WARNING_KINDS),
+		`\`gimps_work_warnings\` has the kinds ${shared.map(([kind]) => code(kind)).join(", ")}, and these:`,
+		kindsTable(Object.fromEntries(own)),
 	]);
 });
