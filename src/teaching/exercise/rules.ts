@@ -84,11 +84,6 @@ export function isFinished(statuses: Statuses): boolean {
 	return REQUIRED_RULES.every(({ id }) => statuses[id] === "holds");
 }
 
-/** Whether the code passes every rule that keeps a network working: the required ones, and those of its routines. */
-export function runsNetwork(statuses: Statuses): boolean {
-	return isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
-}
-
 /** Like isFinished(), but for the `rules` list of a Grade. */
 export function isFinishedList(rules: readonly boolean[]): boolean {
 	return REQUIRED_RULES.every((_, index) => rules[index] === true);
