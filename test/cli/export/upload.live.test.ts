@@ -12,7 +12,7 @@ import {
 	startFakeServer,
 	uploaderScript,
 } from "../../gimps/primenet-server.ts";
-import { noteUploaded, readReleased } from "../../gimps/server-answers.ts";
+import { readReleased } from "../../gimps/server-answers.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { skipIf } from "../../helpers/skip.ts";
@@ -192,6 +192,16 @@ describe("an upload", { ...skipIf(!hasPython, "python3 is not installed"), timeo
 				expect([(await hunter.run()).code, hunter.requests]).toEqual([0, []]);
 			});
 
+			it("tells what it has uploaded from what the server already had", async () => {
+				const hunter = await Hunter.create(template, real);
+				await hunter.run(`${UPLOAD} --to 9735`);
+				for (const pattern of ["out", "**/reported.txt"]) hunter.remove(pattern);
+
+				const summary = "\nuploaded 3 results and 1 proof\nthe server already had 3 results and 2 proofs\n";
+				expect(await hunter.run()).toEqual({ code: 0, stderr: expect.stringContaining(summary) });
+				expect(readReleased(hunter.path(NODE))).toEqual(hunter.server.exponents);
+			});
+
 			it.for(Object.keys(DISTURBANCES))("loses nothing by %s", async (name) => {
 				const { at, during, fault, afterwards, code } = DISTURBANCES[name]!;
 				const hunter = await Hunter.create(template, real);
@@ -255,14 +265,8 @@ describe("an upload", { ...skipIf(!hasPython, "python3 is not installed"), timeo
 		expect(await hunter.squeeze()).toEqual({ unreported: 1, proofs: 1 });
 	});
 
-	it("sends the proofs that 2.0.0 has wrongly listed and announced, which the node keeps until then", async () => {
+	it("sends the proofs that 2.0.0 has wrongly listed, which the node keeps until then", async () => {
 		const hunter = await Hunter.create(template);
-		noteUploaded(hunter.path(NODE), TESTED);
-		const node = await bed.node(CLUB.split(" "), { cwd: hunter.folder });
-		await node.logged("range settled");
-		await hunter.run("results --export empty --from 20000");
-		await node.end("SIGTERM");
-		hunter.remove("**/reported.txt");
 		writeFileSync(hunter.path(`${NODE}/proofs/uploaded.txt`), `\n${TESTED.join("\n")}`);
 
 		expect(await hunter.squeeze()).toEqual({ unreported: 6, proofs: 3 });
