@@ -282,10 +282,7 @@ export function whyTooLong(
 	return `it would take ${Math.round(seconds / 86_400)} days on this machine and expire before it finishes`;
 }
 
-/**
- * Maps each --workpref value for first-time Lucas-Lehmer tests to the PRP value that we recommend instead. With the
- * Lucas-Lehmer values, AutoPrimeNet asks the server for a PRP test but lists it as a Lucas-Lehmer test.
- */
+/** Maps each --workpref value for first-time Lucas-Lehmer tests to the PRP value that we recommend instead. */
 const PRP_INSTEAD: Readonly<Record<string, string>> = { 100: "150", 102: "152", 104: "153" };
 
 export function warningAboutPreference(preference: string): string | undefined {
