@@ -1,8 +1,9 @@
-// Members of 2.0.0 keep their keys, passwords, results and proofs, stay private, and know which proofs GIMPS has. Dan
+// Members of 2.0.0 keep their keys, passwords, results and proofs, stay private, and ask GIMPS which proofs it has. Dan
 // has uploaded three of his five proofs, and the server has a fourth from an interrupted upload. The relay Rita has all
 // five, and Fay has borrowed one for an export.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { noteUploaded } from "../gimps/server-answers.ts";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { test } from "../helpers/test-with-bed.ts";
@@ -53,10 +54,13 @@ test("a member's folder does not start without a network key", async ({ bed, exp
 	expect(node.stdout + node.stderr).toContain("private");
 });
 
-test("a relay makes room with uploaded proofs only", async ({ bed, expect }) => {
+test("a relay makes room only with proofs for which it has the server's answer", async ({ bed, expect }) => {
 	const old = new OldFolder(bed, "2.0.0/rita");
-	await startMember(old, IDS.rita, NO_ROOM);
-	await expect.poll(() => storedExponents(old)).toEqual([9_721, 9_749]);
+	noteUploaded(join(old.path, "gimps-data", `node-${IDS.rita}`), [9_689]);
+	const rita = await startMember(old, IDS.rita, NO_ROOM);
+	await expect.poll(() => storedExponents(old)).not.toContain(9_689);
+	await rita.end("SIGTERM");
+	expect(storedExponents(old)).toEqual([9_697, 9_719, 9_721, 9_749]);
 });
 
 test("a member keeps its own proofs until it has the server's answer", async ({ bed, expect }) => {

@@ -14,25 +14,31 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "opt
 
 export class Uploads {
 	readonly #dependencies: Dependencies;
-	/** The journal with the latest U record for each exponent. */
+	/** For each exponent, the journal with the latest U record that rests on the server's answer. */
 	readonly #announcers = new Map<number, Journal>();
+	/** The same for the U records of 2.0.0. */
+	readonly #guessers = new Map<number, Journal>();
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	/** A record stops counting when its key is rejected. The uploader then publishes it again under its new key. */
 	has(exponent: number): boolean {
-		const announcer = this.#announcers.get(exponent);
-		return announcer !== undefined && announcer.trust !== "rejected";
+		return isBelieved(this.#announcers.get(exponent));
+	}
+
+	/** Includes the records of 2.0.0, which may be false. They save a download, but must never release a file. */
+	mayHave(exponent: number): boolean {
+		return this.has(exponent) || isBelieved(this.#guessers.get(exponent));
 	}
 
 	onNotice({ key, record }: Notice): void {
 		const { emit, fetcher, journals, options } = this.#dependencies;
-		const exponent = uploadIn(record);
-		if (exponent === undefined || options.isPrivate !== true || journals.table.get(key).trust === "rejected") return;
+		const upload = uploadIn(record);
+		if (upload === undefined || options.isPrivate !== true || journals.table.get(key).trust === "rejected") return;
 
-		this.#announcers.set(exponent, journals.table.get(key));
+		const { exponent, isAnswered } = upload;
+		(isAnswered ? this.#announcers : this.#guessers).set(exponent, journals.table.get(key));
 		if ([...(fetcher.stored.promised?.values() ?? [])].includes(exponent)) emit({ type: "proof-uploaded" });
 	}
 
@@ -52,4 +58,9 @@ export class Uploads {
 			this.#announcers.set(exponent, journals.table.own);
 		}
 	}
+}
+
+/** A record stops counting when its key is rejected. The uploader then publishes it again under its new key. */
+function isBelieved(author: Journal | undefined): boolean {
+	return author !== undefined && author.trust !== "rejected";
 }
