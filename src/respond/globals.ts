@@ -1,5 +1,6 @@
 // The globals that a student's JavaScript can use. The exercise page, the grading page and `judge` run it in three
 // different hosts, and each removes all its other globals first, so that a file gets the same grade from all three.
+// The assignment's nodes need those globals themselves, and shadow them instead.
 
 // `eval` and `Function` are missing because the security policy of a served page makes them fail.
 const ALLOWED = new Set(
@@ -21,6 +22,17 @@ function hostGlobals(owner: object | null = globalThis): (readonly [owner: objec
 /** Removes the host's own globals, so call it only in a worker. It is no sandbox: it only makes the hosts alike. */
 export function hideHostGlobals(): void {
 	for (const [owner, name] of hostGlobals()) Reflect.deleteProperty(owner, name);
+}
+
+/** The host's own globals, before any student's code has added some. */
+let hostNames: readonly string[] | undefined;
+
+/** Returns variables for link() that shadow the host's own globals. It removes `eval`, which cannot be shadowed. */
+export function shadowHostGlobals(): Readonly<Record<string, unknown>> {
+	Reflect.deleteProperty(globalThis, "eval");
+	const names = (hostNames ??= hostGlobals().flatMap(([, name]) => (/^\w+$/.test(name) ? name : [])));
+	const get = (target: object, name: string): unknown => (names.includes(name) ? undefined : Reflect.get(target, name));
+	return { ...Object.fromEntries(names.map((name) => [name, undefined])), globalThis: new Proxy(globalThis, { get }) };
 }
 
 /** Returns a function that undoes hideHostGlobals(). Only for browsers: in Node, reading a lazy global loads its module. */
