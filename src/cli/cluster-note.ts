@@ -1,23 +1,26 @@
-// A running cluster notes the address of its dashboard in its data folder, so that `status` finds it on any port. The
-// file is named after the cluster's first node, since clusters may share a folder.
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+// A running cluster notes the address of its dashboard in its data folder, so that `status` and `dashboard`
+// find it on any port. The file is named after the cluster's first node, since clusters may share a folder.
+import { readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { fieldsOf } from "../common/loose-json.ts";
+import { fieldsOf, listOf } from "../common/loose-json.ts";
 import { type DataDirChoice, findHostFolder } from "../control/host-folder.ts";
+import type { Dashboard } from "../http/serve.ts";
 import { atExit } from "../platform/at-exit.ts";
+import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
-/** Writes the dashboard's URL to the data folder. The file is only a convenience, so write errors are ignored. */
-export function noteDashboard(dataDir: string, basePort: number, url: string): void {
+/** Notes the dashboard's URL and its nodes. The file is only a convenience, so write errors are ignored. */
+export function noteDashboard(dataDir: string, basePort: number, { url, nodes }: Dashboard): void {
 	const file = join(dataDir, `cluster-${basePort}.json`);
 	attempt(() => {
 		makeFolder(dataDir);
 		// Don't overwrite the file of a cluster that is still running. The new cluster wants the same ports, so it is about
 		// to fail anyway.
 		if (readNote(file) !== undefined) return;
-		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
+		const note = { pid: process.pid, dashboard: url, ids: nodes.list.map(({ id }) => id) };
+		writeAtomicallySync(file, `${JSON.stringify(note)}\n`, { isShared: true, isDurable: false });
 		atExit(() => attempt(() => rmSync(file), undefined));
 	}, undefined);
 }
@@ -26,6 +29,7 @@ interface ClusterNote {
 	readonly pid: number;
 	/** The dashboard's URL. */
 	readonly dashboard: string;
+	readonly ids: readonly number[];
 	/** The data folder that has the note. */
 	readonly folder: string;
 }
@@ -49,8 +53,9 @@ function clustersIn(dataDir: string): ClusterNote[] {
 /** Returns undefined if the file is missing or damaged, or if its cluster was killed. */
 function readNote(file: string): ClusterNote | undefined {
 	return attempt(() => {
-		const { pid, dashboard } = fieldsOf(JSON.parse(readTextSync(file)));
+		const { pid, dashboard, ids } = fieldsOf(JSON.parse(readTextSync(file)));
 		const isRunning = typeof pid === "number" && pid !== process.pid && process.kill(pid, 0);
-		return isRunning ? { pid, dashboard: new URL(String(dashboard)).origin, folder: dirname(file) } : undefined;
+		if (!isRunning) return undefined;
+		return { pid, dashboard: new URL(String(dashboard)).origin, ids: listOf(ids).map(Number), folder: dirname(file) };
 	}, undefined);
 }

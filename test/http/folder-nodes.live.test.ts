@@ -1,5 +1,9 @@
 // `gimps-node dashboard` without --nodes, with real nodes that were started by hand and have no --http.
+import { randomBytes } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { formatNetworkKey } from "../../src/net/network-key.ts";
 import type { Find } from "../../src/status/merge-finds.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { TestBed } from "../helpers/test-bed.ts";
@@ -52,4 +56,27 @@ test("needs the password of a node that has one", async () => {
 		await expect.poll(async () => (await request(`${port}/state`)).ok).toBe(password === "sesame");
 		expect((await request(`${port}/sleep`, "POST")).ok).toBe(password === "sesame");
 	}
+});
+
+test.for(["open", "private"])("shows the nodes of a cluster that is %s, and then its own again", async (kind) => {
+	const [cwd, port] = [bed.folder(), await freePorts(3)];
+	const key = kind === "private" ? ["--network-key", "club.key"] : [];
+	writeFileSync(join(cwd, "club.key"), formatNetworkKey(randomBytes(32)), { mode: 0o600 });
+	const dashboard = await bed.run(["dashboard", "--http", "0"], { cwd }).printed("watching for");
+	const options = `--nodes 1 --workers 0 --base-port ${port} --http 0`.split(" ");
+	const cluster = await bed.run(["cluster", ...options, ...key], { cwd }).printed("dashboard: ");
+
+	const urlOf = ({ stderr }: typeof cluster): string => /^dashboard: (\S+)$/m.exec(stderr)![1]!;
+	const password = kind === "private" ? readFileSync(join(cwd, "gimps-data/http-password.txt"), "utf8").trim() : "";
+	const headers = { authorization: `Basic ${btoa(`me:${password}`)}` };
+	const stateOf = async (id: number) => (await fetch(`${urlOf(dashboard)}/${id}/state`, { headers })).json();
+	await expect.poll(() => stateOf(port)).toMatchObject({ id: port });
+	expect((await fetch(`${urlOf(dashboard)}/${port}/state`)).ok).toBe(kind === "open");
+
+	await fetch(`${urlOf(cluster)}/cluster/add`, { method: "POST", headers });
+	await expect.poll(() => stateOf(port + 1)).toMatchObject({ id: port + 1 });
+
+	await cluster.end("SIGTERM");
+	await bed.run(["--port", `${port}`, "--workers", "0", ...key], { cwd }).listening();
+	await dashboard.printed(`showing node-${port}`);
 });
