@@ -11,7 +11,8 @@ const exists = (path) => fs.existsSync(new URL(path, ROOT));
  */
 export async function finishInterruptedBuild() {
 	if (!isInterrupted()) return;
-	process.stderr.write("gimps-node set-up: the last build is incomplete, finishing it now\n");
+	const { report } = await import("../../bin/runtime.js");
+	report("the last build is incomplete, finishing it now");
 	const { runBuilder } = await import("./clone.js");
 	await runBuilder(["--repair"]);
 }

@@ -106,6 +106,18 @@ test("three commands finish an interrupted build once, but an installed package 
 	expect(await run()).toContain("it has not been built; reinstall gimps-node");
 });
 
+test("with 2>&1, a node logs as JSON that it finishes an interrupted build", async () => {
+	const clone = copyClone();
+	rmSync(join(clone, "dist/standalone"), { recursive: true });
+	const program = ["sh", "-c", 'exec "$@" 2>&1', "sh", process.execPath, join(clone, "bin/gimps-node.js")] as const;
+	const node = bed.run(["--port"], { program });
+	await node.ended;
+
+	const records = node.stdout.match(/.+/g)!.map((line) => JSON.parse(line));
+	expect(records).toContainEqual(expect.objectContaining({ text: expect.stringContaining("building gossip") }));
+	expect(records.at(-1)).toMatchObject({ msg: "cannot run" });
+});
+
 test("a cluster does not wait for gossip.html, but a command that needs it does", async () => {
 	const [clone, cwd] = [copyClone(), bed.folder()];
 	rmSync(join(clone, "dist/standalone"), { recursive: true });
