@@ -1,8 +1,8 @@
 // What the owner of a node that runs for months relies on: alerts, a log that is all JSON, and commands typed by habit.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
+import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
 import { test } from "../../helpers/test-with-bed.ts";
@@ -34,6 +34,31 @@ test.for([
 	const cwd = bed.folder();
 	expect((await bed.run(line.split(" "), { cwd, ...WITH_STDERR }).ended).code).not.toBe(0);
 	expect(recordsIn(cwd)).toMatchObject([{ level: 60, msg: "cannot run" }]);
+});
+
+test.for([
+	["an old Node", 'Object.defineProperty(process.versions, "node", { value: "12.22.9" })', /too old/],
+	["Bun", 'process.versions.bun = "1"', /^Bun cannot/],
+	["a missing build", "", /not built yet/],
+] as const)("with 2>&1, the launcher logs %s as the program would", async ([, imitation, reason], { bed }) => {
+	const clone = bed.folder();
+	for (const name of ["bin", "package.json"]) cpSync(ROOT + name, join(clone, name), { recursive: true });
+	const launcher = [`--import=data:text/javascript,${imitation}`, join(clone, "bin/gimps-node.js")];
+	const fail = async (line: string): Promise<string> => {
+		const cwd = bed.folder();
+		const program = ["sh", ...WITH_STDERR.program.slice(1, -1), ...launcher] as const;
+		expect((await bed.run(line.split(" "), { cwd, program }).ended).code).toBe(1);
+		return textOf(join(cwd, "all.log"));
+	};
+
+	const record = { msg: "cannot run", reason: expect.stringMatching(reason) };
+	for (const line of ["--port 5001", "join club.txt", "cluster"]) {
+		expect(JSON.parse(await fail(line))).toMatchObject({ ...record, level: 60 });
+	}
+	expect(JSON.parse(await fail("run --log-format json"))).toMatchObject({ ...record, level: "fatal" });
+	for (const line of ["status", "--help", "run --log-format=pretty", "run --log-level silent"]) {
+		expect(await fail(line)).toMatch(/^gimps-node: .*\n$/);
+	}
 });
 
 test("what a respond file or an --on-prime command prints is JSON too, even after the node has ended", async ({
@@ -95,14 +120,39 @@ test("a bare join resumes the club, and a pause ends by itself after a restart",
 	expect((await finished(bed, cwd, "pause --for 1h30m")).stderr).toMatch(/until \d+ \w+ \d{4}/);
 	await first.end("SIGTERM");
 
-	expect((await finished(bed, cwd, "join", 2)).stderr).toContain(`has node-${port}: repeat the --port`);
-	expect(existsSync(join(cwd, "gimps-data/node-5001"))).toBe(false);
-
-	const second = bed.run(["join", ...options], { cwd });
+	const second = bed.run(["join"], { cwd });
 	expect((await second.logged("node paused"))["reason"]).toMatch(/^until \d+ \w+ \d{4}/);
 	expect((await finished(bed, cwd, "status")).stdout).toMatch(/is paused \(until \d+ \w+ \d{4}/);
 
 	expect((await finished(bed, cwd, "pause")).stderr).toContain("until gimps-node resume");
 	await finished(bed, cwd, "pause --for 1s");
 	await second.logged("node resumed");
+});
+
+test("a bare join repeats the last options, unless new ones replace them", async ({ bed }) => {
+	const [cwd, port] = [bed.folder(), await freePorts(2)];
+	await finished(bed, cwd, `invite club.txt --from 20000 --to 30000 --peers 127.0.0.1:${port + 1}`);
+	const file = join(cwd, `gimps-data/node-${port}/join-options.json`);
+	const start = async (line: string) => {
+		const node = await bed.run(line.split(" "), { cwd }).listening();
+		await node.logged("node started");
+		const { stdout } = await finished(bed, cwd, "status --json");
+		await node.end("SIGTERM");
+		return JSON.parse(stdout);
+	};
+
+	const first = await start(`join club.txt --port ${port} --name Sophie --workers 0`);
+	expect(first).toMatchObject({ name: "Sophie", search: { workers: 0 } });
+	expect(await start("join")).toMatchObject({ id: first.id, name: "Sophie", search: { workers: 0 } });
+	expect(await start("join --cores 1")).toMatchObject({ name: "Sophie", search: { workers: 1 } });
+	expect(await start("join --workers 0 --name Ada")).toMatchObject({ name: "Ada", search: { workers: 0 } });
+	expect((await start(`join club.txt --port ${port}`)).name).not.toBe("Ada");
+
+	writeFileSync(file, "{");
+	expect((await finished(bed, cwd, "join", 2)).stderr).toContain("join-options.json is damaged");
+
+	// As in a folder of 2.0.0.
+	rmSync(file);
+	expect((await finished(bed, cwd, "join", 2)).stderr).toContain(`has node-${port}: repeat the --port`);
+	expect(existsSync(join(cwd, "gimps-data/node-5001"))).toBe(false);
 });
