@@ -73,7 +73,8 @@ class Hunter {
 	}
 
 	remove(pattern: string): void {
-		for (const path of this.find(pattern)) rmSync(path, { recursive: true, force: true });
+		// A running upload may add a file to a folder that is being deleted.
+		for (const path of this.find(pattern)) rmSync(path, { recursive: true, force: true, maxRetries: 5 });
 	}
 
 	cutOff(pattern: string): void {
