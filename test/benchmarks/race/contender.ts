@@ -7,8 +7,11 @@ import { attempt } from "../../../src/common/attempt.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import type { Work } from "./work.ts";
 
-/** A shared machine's speed drifts within a second. Turns of 500 ms give ten times the error. */
-export const TURN_MS = 30;
+/**
+ * Longer turns feel the drift of a shared machine's speed. Shorter ones penalise Node, whose idle threads all wake up
+ * for each signal: that takes 0.4 ms from a turn.
+ */
+export const TURN_MS = 100;
 /**
  * Under this scheduling policy, which any user may choose, a woken program does not displace the race. Otherwise the
  * race would be held up between its signals and its clock whenever no core is idle.

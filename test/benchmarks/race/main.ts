@@ -8,7 +8,7 @@
 //   --only workers,tf,p-1     the kinds of work, and the default. workers: a PRP test on every core; prp: one
 //                             test; cores: like workers, and also one test with a thread on every core
 //   --only sweep              workers from 340,000 to 60 million, with the geometric mean and the worst case
-//   --whole 3                 checks the race: adds the ratio of that many pairs of uninterrupted runs of 10 s
+//   --whole 25                checks the race: adds the ratio of that many pairs of uninterrupted runs of 2 s
 //   --exponents P,P           replaces the default exponents
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
@@ -41,7 +41,8 @@ const { values: options, positionals } = parseArgs({
 		"processor-time": { type: "boolean", default: false },
 	},
 });
-const WHOLE_RUN_MS = 10_000;
+/** Longer runs would only feel more of the machine's drift, since each is timed between two of its own reports. */
+const WHOLE_RUN_MS = 2_000;
 
 const isBusy = options["processor-time"];
 // npm runs scripts in the package's folder, and names the user's in INIT_CWD.
