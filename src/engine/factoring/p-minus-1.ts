@@ -82,13 +82,14 @@ function valueOf(point: Unshifted): bigint {
 type StageContext = WorkContext & { readonly store: SaveStore | undefined };
 
 async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageContext) {
+	const exponentBits = stageOneExponent(exponent, b1);
+	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const squarer = await context.squarers.fastest(exponent, {
-		iterations: b1,
+		iterations: exponentBits.length,
+		isChecked: stored?.state.needsMargin !== true,
 		pause: reportingPause(exponent, "tuning", context),
 	});
 
-	const exponentBits = stageOneExponent(exponent, b1);
-	const stored = await context.store?.read({ exponent, kind: "P-1" });
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
 	const run = await runSequence(stage, { ...context, history: saved?.history });

@@ -40,7 +40,7 @@ export interface SequenceState {
 	/** Only for PRP: set while the proof residues stored after `current` are being checked for errors. */
 	readonly audit?: AuditState | undefined;
 	/**
-	 * Set after an error that an FFT length at its precision limit can explain. A resumed PRP test then uses the
+	 * Set after an error that an FFT length at its precision limit can explain. A resumed sequence then uses the
 	 * standard, safer length.
 	 */
 	readonly needsMargin?: boolean | undefined;

@@ -1,4 +1,4 @@
-// PRP tests at the limit of a transform's length. An occasional rounding failure is normal there, and
+// PRP tests and P-1 at the limit of a transform's length. An occasional rounding failure is normal there, and
 // must not be reported as a hardware error.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
+import { searchPMinusOne } from "../../../src/engine/factoring/p-minus-1.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import {
@@ -30,22 +31,26 @@ disableForcedCollections();
 const K = 1024;
 /** It fits 512K words only under the Gerbicz check. */
 const EXPONENT = 10_200_007;
+const QUIET = { dataDir: null, onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} };
+
+function nativeSquarers() {
+	const plans = new PlanFile({ dataDir: null });
+	return new SquarerSource({ threads: 1, kernels: new TrustedKernels(["native-256"]), plans });
+}
 
 /** Runs the start of a PRP test. In each of its first `failures` squarers, one word comes out wrong by 1. */
 function testWith(failures: number, context: Partial<TestContext> = {}) {
-	const plans = new PlanFile({ dataDir: null });
-	const source = new SquarerSource({ threads: 1, kernels: new TrustedKernels(["native-256"]), plans });
+	const source = nativeSquarers();
 	const faults = () => (failures-- > 0 ? [{ after: 1, position: 0.5, bit: 0 }] : []);
 	const [fastest, safer] = [source.fastest.bind(source), source.safer.bind(source)];
 	source.fastest = async (...args) => new FaultySquarer(await fastest(...args), faults());
 	source.safer = (...args) => new FaultySquarer(safer(...args), faults());
 
-	const quiet = { dataDir: null, onProgress: () => {}, onSquarings: () => {}, onWarning: () => {} };
-	const factoring = new Factoring({ ...quiet, loadKernel: loadFactorKernel, costs: new CostModel() });
+	const factoring = new Factoring({ ...QUIET, loadKernel: loadFactorKernel, costs: new CostModel() });
 	const { signal } = new AbortController();
 	const order = { exponent: EXPONENT, kind: "PRP", iterations: 30 } as const;
 	return new ExponentTest(order, {
-		...quiet,
+		...QUIET,
 		saveIntervalMs: 1e6,
 		signal,
 		squarers: source,
@@ -70,6 +75,26 @@ it("keeps the longer transform after a restart", { tags: "long" }, async ({ skip
 	const stop = new AbortController();
 	await expect(testWith(1, { dataDir, signal: stop.signal, onWarning: () => stop.abort() })).rejects.toThrow("abort");
 	expect(await testWith(0, { dataDir })).toMatchObject({ transformLength: 576 * K, errors: 0 });
+});
+
+it("runs stage 1 of P-1 with a shortened transform, until a rounding failure", async ({ skip }) => {
+	skip(!availableKernels().includes("native-256"), "native kernels don't run here");
+	const dataDir = mkdtempSync(join(tmpdir(), "gimps-shortened-"));
+	onTestFinished(() => rmSync(dataDir, { recursive: true }));
+
+	// This exponent fits 18K words only under the Gerbicz check.
+	const [exponent, factor] = [383_083, 49_800_791n];
+	const search = (stop: AbortController, squarers = nativeSquarers()) => {
+		const context = { ...QUIET, dataDir, saveIntervalMs: 1e6, signal: stop.signal, onWarning: () => stop.abort() };
+		return searchPMinusOne(exponent, { b1: 100, b2: 0 }, { ...context, squarers });
+	};
+	expect(await search(new AbortController())).toEqual({ factor, transformLength: 18 * K });
+
+	const failing = nativeSquarers();
+	const fastest = failing.fastest.bind(failing);
+	failing.fastest = async (...args) => Object.assign(await fastest(...args), { takeRoundOff: () => 0.5 });
+	await expect(search(new AbortController(), failing)).rejects.toThrow("abort");
+	expect(await search(new AbortController())).toEqual({ factor, transformLength: 20 * K });
 });
 
 it.each([
