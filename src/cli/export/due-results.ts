@@ -56,7 +56,9 @@ export async function exportFrom(nodeFolders: NodeFolders, run: Run): Promise<Du
 	const foreign = config.primenet ? await findForeign(nodeFolders, selected, run) : [];
 	await reviewFolder([...selected, ...foreign], run);
 
-	const [own, others] = [dueOf(stored.own, run), dueOf(stored.others, run)];
+	const due = new Set(dueOf([...stored.own, ...stored.others], run));
+	const own = stored.own.filter((result) => due.has(result));
+	const others = stored.others.filter((result) => due.has(result));
 	await addResults({ ...stored, own, others }, run);
 
 	log(`added ${describe(target.added.results.length, target.added.proofs)} to ${target.path}`);
