@@ -8,7 +8,7 @@
 //   --only workers,tf,p-1     the kinds of work, and the default. workers: a PRP test on every core; prp: one
 //                             test; cores: like workers, and also one test with a thread on every core
 //   --only sweep              workers from 340,000 to 60 million, with the geometric mean and the worst case
-//   --whole 25                checks the race: adds the ratio of that many pairs of uninterrupted runs of 2 s
+//   --whole 25                checks the race: adds that many rounds, each after a pair of uninterrupted runs of 2 s
 //   --exponents P,P           replaces the default exponents
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
@@ -116,7 +116,11 @@ async function measure(work: Work): Promise<Round[]> {
 		if (missing.length > 0) mark = " *";
 
 		rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
-		while (work.search === undefined && wholeRuns.length < Number(options.whole)) wholeRuns.push(await runWhole());
+		// The ratio itself changes with the host's load, so the two methods alternate.
+		while (work.search === undefined && wholeRuns.length < Number(options.whole)) {
+			wholeRuns.push(await runWhole());
+			rounds.push(...(await race(work, 1)));
+		}
 		for (const { failure } of contenders) {
 			if (failure !== undefined) throw new Error(failure);
 		}
