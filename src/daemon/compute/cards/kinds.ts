@@ -1,14 +1,6 @@
 // Describes each external GIMPS program that --program supports: how to recognize it, configure it and read its output.
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
-import {
-	MIN_TRANSFORM_EXPONENT,
-	mprimeSettings,
-	prmersSettings,
-	PRPLL_REFUSED,
-	prpllSettings,
-	type Run,
-	type Settings,
-} from "./settings.ts";
+import { mprimeSettings, prmersSettings, PRPLL_REFUSED, prpllSettings, type Run, type Settings } from "./settings.ts";
 
 export interface ProgramKind {
 	readonly name: string;
@@ -28,8 +20,10 @@ export interface ProgramKind {
 	 * Backends cannot read each other's save files.
 	 */
 	readonly engines?: { readonly any: RegExp; readonly preferred: string };
-	/** The file to read progress from, if the program does not flush its standard output. */
+	/** The only source of progress, if the program buffers its standard output. */
 	readonly logFile?: string;
+	/** The program saves and exits when this file appears. That also works on Windows, which has no signals. */
+	readonly stopFile?: string;
 	/** Captures the iteration in a line of output. */
 	readonly progress: RegExp;
 	/** The file to which the program appends a JSON result line once it has written the proof. */
@@ -40,14 +34,16 @@ export const PRPLL: ProgramKind = {
 	name: "PRPLL",
 	help: /^PRPLL /m,
 	usesCard: true,
-	minExponent: MIN_TRANSFORM_EXPONENT,
+	// Three bits in each word of its smallest FFT, 128K.
+	minExponent: 393_217,
 	minPower: 1,
 	selfTest: 859_433,
 	settingsFor: prpllSettings,
 	refused: PRPLL_REFUSED,
 	logFile: "gpuowl-0.log",
-	// Lines marked EE are ignored: they report a failed error check, after which PRPLL repeats the iterations.
-	progress: /(?<!EE *) (\d+) (?:[0-9a-f]{16} |on-load)/,
+	stopFile: "stop",
+	// Lines marked EE report a failed error check, and those with "k / n" the verification of the proof.
+	progress: /(?<!EE *|\/) (\d+) (?:[0-9a-f]{16} |on-load)/,
 	resultFile: "results-0.txt",
 };
 

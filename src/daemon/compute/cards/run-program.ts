@@ -9,7 +9,7 @@ import type { Run, Settings } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
 const POLL_INTERVAL_MS = 500;
-/** How long a program may take to save its work after SIGINT. */
+/** How long a program may take to save its work when it is asked to stop. */
 const GRACE_MS = 30_000;
 /**
  * How long a program may keep running after its result. On some systems mprime waits for more work instead of exiting.
@@ -79,7 +79,8 @@ export async function runProgram(
 		nice: program.usesCard ? 0 : nice,
 		signal: AbortSignal.any([signal, stop.signal]),
 		graceMs: Math.min(GRACE_MS, timeoutMsAt(0)),
-		onLine,
+		stopFile: program.stopFile,
+		onLine: readLog === undefined ? onLine : (line) => lastLines.add(line),
 	}).finally(() => clearInterval(timer));
 
 	readLog?.();

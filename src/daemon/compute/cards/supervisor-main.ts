@@ -4,7 +4,9 @@
 // also reach a program behind a wrapper script. Until the program has ended, the supervisor holds the lock of the
 // working directory.
 import { spawn } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import { attempt } from "../../../common/attempt.ts";
 import { trySetPriority } from "../../../platform/priority.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
@@ -14,11 +16,12 @@ import { lockWhenFree } from "./supervisor.ts";
  */
 const MAX_UNREAD_BYTES = 1_048_576;
 
-const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
+const [nice, graceMs, stopFile = "", path = "", ...args] = process.argv.slice(2);
 // Lock the test's folder. If another host takes the lock over, exit() kills the external program immediately, so that
 // it cannot write a save file there.
 const lock = await lockWhenFree(process.cwd(), exit);
 trySetPriority(Number(nice));
+if (stopFile !== "") rmSync(stopFile, { force: true });
 // argv0 omits the path, because mprime would otherwise change to that folder and use its owner's settings.
 const child = spawn(path, args, { argv0: basename(path), stdio: ["ignore", "pipe", "pipe"], windowsHide: true });
 let isStopping = false;
@@ -31,7 +34,9 @@ function signalAll(signal: NodeJS.Signals): void {
 function stop(): void {
 	if (isStopping) return;
 	isStopping = true;
-	signalAll("SIGINT");
+	if (stopFile !== "") attempt(() => writeFileSync(stopFile, ""), undefined);
+	// On Windows every signal kills at once.
+	if (stopFile === "" || process.platform !== "win32") signalAll("SIGINT");
 	setTimeout(exit, Number(graceMs));
 }
 

@@ -20,6 +20,8 @@ interface SupervisorOptions {
 	/** Asks the program to save and stop. It is killed `graceMs` later. */
 	readonly signal: AbortSignal;
 	readonly graceMs: number;
+	/** The name of a file that asks the program to stop, in addition to a signal. */
+	readonly stopFile?: string | undefined;
 	/** Gets each line of standard output and standard error, without colour codes. */
 	readonly onLine: (line: string) => void;
 }
@@ -29,13 +31,13 @@ interface SupervisorOptions {
  * may exit with 0 even after a failure.
  */
 export async function runSupervised(command: readonly string[], options: SupervisorOptions): Promise<void> {
-	const { folder, nice, signal, graceMs, onLine } = options;
+	const { folder, nice, signal, graceMs, stopFile = "", onLine } = options;
 	if (signal.aborted) return;
 	const main = fileURLToPath(new URL(`./supervisor-main${extname(import.meta.url)}`, import.meta.url));
 
 	// Fall back to `node` on the PATH if an upgrade has deleted the executable that started this process.
 	const node = existsSync(process.execPath) ? process.execPath : "node";
-	const child = spawn(node, ["--no-warnings", main, `${nice}`, `${graceMs}`, ...command], {
+	const child = spawn(node, ["--no-warnings", main, `${nice}`, `${graceMs}`, stopFile, ...command], {
 		cwd: folder,
 		detached: true,
 		windowsHide: true,

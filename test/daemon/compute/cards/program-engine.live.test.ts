@@ -175,6 +175,24 @@ it("takes the iterations that are repeated after a failed check for progress", a
 	expect(again.events).not.toContain("search-failed");
 });
 
+it("reads PRPLL's progress once, and stops it with a file that does not stop its next run", async () => {
+	const standIn = install("PRPLL");
+	const { test } = await start([standIn]);
+	standIn.setFault("no signals");
+
+	const stop = new AbortController();
+	const iterations: number[] = [];
+	const onProgress: SearchOptions["onProgress"] = ({ iteration }) => {
+		if (iterations.push(iteration) === 3) stop.abort();
+	};
+	await expect(test(PRIME, { onProgress, signal: stop.signal })).rejects.toThrow("abort");
+	expect(iterations).toEqual([0, 2_211, 2_212]);
+
+	standIn.setFault("");
+	expect(await test(PRIME)).toMatchObject({ prime: true });
+	expect(standIn.events.slice(1)).toEqual([`began ${PRIME}`, `saved ${PRIME}`, `resumed ${PRIME}`]);
+});
+
 it("reads a flood of output", async () => {
 	const standIn = install("PrMers");
 	standIn.setFault("flood");

@@ -48,10 +48,12 @@ it.each([
 	["256:13:1K,8M", 120_000_007, true],
 	["unknown", 859_433, false],
 ])("-fft %s for %d: %s", (transform, exponent, isKept) => {
-	writeFileSync(join(home, "config.txt"), `-fft ${transform}`);
-	const { args, files } = prpllSettings(runOf(exponent, `-fft ${transform}`));
-	expect(args.includes(transform)).toEqual(isKept);
-	expect(files["config.txt"]!.includes(transform)).toEqual(isKept);
+	expect(prpllSettings(runOf(exponent, `-fft ${transform}`)).args.includes(transform)).toEqual(isKept);
+
+	writeFileSync(join(home, "config.txt"), `-fft ${transform} -user ann\n# -fft 4M`);
+	const { args, files } = prpllSettings(runOf(exponent));
+	expect(args.slice(6)).toEqual(isKept ? ["-fft", transform] : []);
+	expect(files["config.txt"]).toBe("-user ann\n");
 });
 
 it("finds settings through links and in a pool, as an editor on Windows has saved them", () => {

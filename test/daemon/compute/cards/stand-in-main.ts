@@ -2,7 +2,7 @@
 // and exit codes, but computes with BigInt. Its first two arguments are the program to imitate and
 // the folder through which a test controls it (stand-in.ts).
 import assert from "node:assert";
-import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Fault, Imitated } from "./stand-in.ts";
@@ -37,7 +37,7 @@ const HABITS: Record<Imitated, () => Habits> = {
 		// The command line comes after config.txt, and the last value counts.
 		const words = [...textOf("config.txt").replaceAll(/^#.*/gm, "").split(/\s+/), ...args];
 		const option = (name: string) => (words.includes(name) ? words[words.lastIndexOf(name) + 1] : undefined);
-		assert(option("-pool") === undefined);
+		assert(option("-pool") === undefined && !textOf("config.txt").includes("-fft"));
 
 		const tuned = [...textOf("tune.txt").matchAll(/(\S+) # (\d+)/g)].find(([, , limit]) => Number(limit) >= exponent);
 		const shape = (option("-fft") ?? tuned?.[1] ?? "1:1:1").replaceAll("1K", "1024").split(":").slice(0, 3);
@@ -48,7 +48,12 @@ const HABITS: Record<Imitated, () => Habits> = {
 			refusal: exponent < 3 * length ? "FFT size too large for exponent" : undefined,
 			// Its tests are so short that a longer interval leaves no line.
 			isSilent: Number(option("-log") ?? 20_000) > 20_000,
-			print: (line: string) => appendFileSync("gpuowl-0.log", `20270105 09:15:02 ${exponent} ${line}\n`),
+			print(line: string) {
+				const text = `20270105 09:15:02 ${exponent} ${line}\n`;
+				appendFileSync("gpuowl-0.log", text);
+				// Its standard output is buffered, so the same lines arrive there much later.
+				process.on("exit", () => writeSync(1, text));
+			},
 			progress: (iteration: number) => `OK ${iteration} 0123456789abcdef  912.4`,
 			files: { proof: `proof/${exponent}-${power}.proof`, result: "results-0.txt", save: `${exponent}/1.prp` },
 		};
@@ -105,12 +110,13 @@ async function run(): Promise<void> {
 	if (fault() === "no device") return print("No device found");
 	if (refusal !== undefined) return print(refusal);
 	if (existsSync(files.save) && textOf(files.save) !== "a save") return print("Error on load");
-	process.on("SIGINT", () => {
-		if (fault() === "hang") return;
+	const stop = (): void => {
 		write(files.save, "a save");
 		record(`saved ${exponent}`);
 		process.exit(0);
-	});
+	};
+	process.on("SIGINT", () => fault() === "hang" || fault() === "no signals" || stop());
+	if (kind === "PRPLL" && existsSync("stop")) stop();
 	writeFileSync(join(home, "pid"), `${process.pid}`);
 	record(`${existsSync(files.save) ? "resumed" : "began"} ${exponent}`);
 	// More than a string can hold, without the end of a line.
@@ -127,6 +133,8 @@ async function run(): Promise<void> {
 		print(progress(line % 2 === 0 ? 1 : exponent >> 1));
 		await sleep(50);
 	}
+	if (fault() === "no signals") print(progress((exponent >> 1) + 1));
+	while (fault() === "no signals") await sleep(50).then(() => existsSync("stop") && stop());
 	while (fault() === "slow" || fault() === "hang") await sleep(50);
 
 	// The systemd container lacks this module, and never finishes a test.

@@ -9,10 +9,20 @@ import { TUNED } from "./tuned.ts";
 
 export type Imitated = "PRPLL" | "PrMers" | "mprime";
 /**
- * With "slow" it stays at half of its test. With "hang" it also ignores SIGINT. With "failed check" it
- * goes back once, and with "failing checks" forever. With "crash" it ends at half of its test.
+ * With "slow" it stays at half of its test. With "hang" it also ignores SIGINT, and with "no signals" only the
+ * file "stop" ends it. With "failed check" it goes back once, and with "failing checks" forever. With "crash" it ends at half of its test.
  */
-export type Fault = "" | "slow" | "hang" | "no device" | "no exit" | "false line" | "flood" | Setback | BadProof;
+export type Fault =
+	| ""
+	| "slow"
+	| "hang"
+	| "no signals"
+	| "no device"
+	| "no exit"
+	| "false line"
+	| "flood"
+	| Setback
+	| BadProof;
 type Setback = "failed check" | "failing checks" | "crash";
 type BadProof = "no proof" | "half a proof" | "wrong proof" | "garbage";
 
