@@ -38,6 +38,11 @@ const MIN_COUNTED_SECONDS = 60;
 const ALWAYS_CHECKED_POWER = 5;
 /** The target duration of a proof check. It is well below the minute that other nodes allow, as they may be slower. */
 const QUICK_CHECK_SECONDS = 20;
+/**
+ * An ordinary core repeats the test of this exponent in about two hours, and the time grows with the square of the
+ * exponent. However fast the prover is, checking its proof should take such a core no longer than that.
+ */
+const TWO_HOUR_EXPONENT = 8_200_000;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
 export function defaultPower(exponent: number): number {
@@ -77,7 +82,8 @@ export function powerWithin(exponent: number, power: number, diskBytes: number):
 export function powerForSpeed(exponent: number, testSeconds: number): number {
 	let power = defaultPower(exponent);
 	const powerForQuickCheck = Math.max(1, Math.ceil(Math.log2(testSeconds / QUICK_CHECK_SECONDS)));
-	const lowest = Math.min(ALWAYS_CHECKED_POWER, powerForQuickCheck);
+	const powerForOrdinaryCore = Math.ceil(2 * Math.log2(exponent / TWO_HOUR_EXPONENT));
+	const lowest = Math.max(Math.min(ALWAYS_CHECKED_POWER, powerForQuickCheck), powerForOrdinaryCore);
 	while (power > lowest && proofBytesPerDay(exponent, power, testSeconds) > PROOF_BYTES_PER_DAY.max) power--;
 	return power;
 }

@@ -1,5 +1,6 @@
 // How much a node's worker writes to the disk, for tests of every size on slow and fast machines.
 import { expect, it } from "vitest";
+import { typicalTestSeconds } from "../../../src/engine/host/cost-model.ts";
 import { defaultPower, powerForSpeed, saveBytesBesideProof } from "../../../src/engine/proof-power.ts";
 
 const SAVE_BYTES_PER_DAY = 3e9;
@@ -27,4 +28,13 @@ it("a test of a month keeps its power and its saves, and so does a short one", (
 		expect(power).toBe(defaultPower(exponent));
 		expect(saveBytesBesideProof(SAVE_BYTES_PER_DAY, exponent, power, seconds)).toBe(SAVE_BYTES_PER_DAY);
 	}
+});
+
+it.each([
+	[20_000_003, 5],
+	[80_000_023, 7],
+	[160_000_103, 9],
+])("however fast the test of M%d is, a core checks its proof within two hours", (exponent, power) => {
+	expect(powerForSpeed(exponent, 3_600)).toBeGreaterThanOrEqual(power);
+	expect(typicalTestSeconds(exponent) / 2 ** power).toBeLessThan(2.1 * 3_600);
 });
