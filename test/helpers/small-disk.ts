@@ -61,7 +61,12 @@ export class SmallDisk {
 
 	/** Makes the disk read-only. Open files stay writable. */
 	setReadOnly(): void {
-		this.#run(`mount --bind ${this.folder} ${this.folder} && mount -o remount,bind,ro ${this.folder}`);
+		// A mount cannot become read-only while a file is open for writing through it, so it is prepared out of reach.
+		this.#run(`aside=$(mktemp -d)
+			mount --bind ${this.folder} "$aside"
+			mount -o remount,bind,ro "$aside"
+			mount --move "$aside" ${this.folder}
+			rmdir "$aside"`);
 	}
 
 	/** The unmount is lazy, because a node may be reading a file through the read-only mount. */
