@@ -41,34 +41,39 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 		shares.set(exponent, Math.max(done, shares.get(exponent) ?? 0));
 	}
 
-	const tests = new Map<number, number>();
 	// A test that is still in its search for factors has files, but no share.
-	for (const exponent of begunExponents(path)) {
-		if (!mayBeLong({ exponent })) continue;
-		const done = shares.get(exponent) ?? 0;
-		if (isRunning(occupant) || !(await hasEnded(path, exponent, done))) tests.set(exponent, done);
+	const long = begunExponents(path).filter((exponent) => mayBeLong({ exponent }));
+	const tests = new Map(long.map((exponent) => [exponent, shares.get(exponent) ?? 0]));
+	if (!isRunning(occupant) && tests.size > 0) {
+		for (const exponent of await endedAmong(tests, path)) tests.delete(exponent);
 	}
 
 	return { ...occupant, tests };
 }
 
 /**
- * Whether a restart would not resume the test, because it was dropped or nothing remains after its last iteration. Only
- * the database knows, because the files of a prime are kept both before and after its confirmation.
+ * The tests that a restart would not resume, because they were dropped or nothing remains after their last iteration.
+ * Only the database knows, because the files of a prime are kept both before and after its confirmation.
  */
-async function hasEnded(folder: string, exponent: number, done: number): Promise<boolean> {
+async function endedAmong(tests: Folder["tests"], folder: string): Promise<number[]> {
 	const { DatabaseReader } = await import("../storage/reader.ts");
 	try {
 		using reader = new DatabaseReader(folder);
 		const { agenda, primes } = reader.values();
-		if (agenda?.dropped?.includes(exponent) === true) return true;
-		if (done < 1) return false;
 
-		const isThis = (each: { readonly exponent: number }): boolean => each.exponent === exponent;
-		if (agenda?.tests.some((test) => isThis(test) && test.reason === "confirmation") === true) return false;
-		return primes.some(isThis) || reader.batches({ from: exponent, to: exponent }).flatMap(recordsOf).some(isThis);
+		const complete = new Set([...tests].flatMap(([exponent, done]) => (done < 1 ? [] : exponent)));
+		for (const { exponent, reason } of agenda?.tests ?? []) {
+			if (reason === "confirmation") complete.delete(exponent);
+		}
+
+		const isComplete = ({ exponent }: { readonly exponent: number }): boolean => complete.has(exponent);
+		const results = [
+			...primes.filter(isComplete),
+			...reader.batchesFor(complete).flatMap(recordsOf).filter(isComplete),
+		];
+		return [...(agenda?.dropped ?? []), ...results.map(({ exponent }) => exponent)];
 	} catch (error) {
 		if (!(error instanceof StorageError)) throw error;
-		return false;
+		return [];
 	}
 }
