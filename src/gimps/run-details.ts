@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { attempt } from "../common/attempt.ts";
 import type { FactoredResult, ResidueResult, TestResult } from "../engine/engine.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 import { appendFileSync } from "../platform/retrying-files.ts";
 import { MIN_SHARED_EXPONENT } from "../search/limits.ts";
 import type { ResultRecord } from "../search/record.ts";
@@ -40,6 +41,12 @@ export async function readRunDetails(nodeFolder: string): Promise<(record: Resul
 		byRun.set(run, details);
 	}
 	return (record) => byRun.get(runOf(record));
+}
+
+/** The exponents that the node has tested to the end, or has factored by P-1. Empty if the file is unreadable. */
+export function exponentsWithRuns(nodeFolder: string): Set<number> {
+	const text = attempt(() => readTextSync(join(nodeFolder, FILE)), "");
+	return new Set(text.matchAll(/"run":"(\d+) /g).map(([, exponent]) => Number(exponent)));
 }
 
 /** A string that identifies a run. Two tests of the same exponent differ in their random shift. */

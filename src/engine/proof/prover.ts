@@ -28,7 +28,7 @@ import { freeDiskBytes } from "../../platform/resources.ts";
 import { ensureFolder, open, rename } from "../../platform/retrying-files.ts";
 import { checkFences, retryAfterOutage } from "../../platform/write-fence.ts";
 import type { Save } from "../saves/save.ts";
-import type { SaveStore } from "../saves/saves.ts";
+import { type SaveStore, SHORT_TEST_SECONDS } from "../saves/saves.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";
 import { measuredProgress } from "../task/step-progress.ts";
@@ -344,7 +344,7 @@ export class Prover {
 
 		// Ignore a failure to delete the residues: the proof is complete, and leftovers are deleted later with the test's
 		// saves.
-		await explainIfRefused(store.remove());
+		await explainIfRefused(store.remove({ isShort: result.seconds < SHORT_TEST_SECONDS }));
 		return { ...verdict.proof, file: target };
 	}
 

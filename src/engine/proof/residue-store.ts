@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { readIfPresent, removeAtomically, writerPidOf } from "../../platform/atomic-file.ts";
 import { sync, syncFolder } from "../../platform/fsync.ts";
 import { attempt } from "../../common/attempt.ts";
+import { discard, recordDiscard } from "../discards.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { ensureFolder, open, rename, rm, rmSync, writeFile } from "../../platform/retrying-files.ts";
@@ -162,8 +163,8 @@ export class ResidueStore {
 	 * Removes all residues or none. If a kill left some behind, the next start would make a second proof, of a lower
 	 * power.
 	 */
-	async remove(): Promise<void> {
-		await removeAtomically(this.#options.folder);
+	async remove({ isShort = false } = {}): Promise<void> {
+		await discard(this.#options.folder, { isShort, remove: removeAtomically });
 	}
 
 	#lowerPower(reason: string): void {
@@ -188,6 +189,7 @@ export class ResidueStore {
 
 		for (const name of attempt(() => readdirSync(folder), [])) {
 			const isNeedless = name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10));
+			if (isNeedless) recordDiscard(join(folder, name));
 			if (isNeedless || writerPidOf(name) !== undefined) attempt(() => rmSync(join(folder, name)), undefined);
 		}
 	}

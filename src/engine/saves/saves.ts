@@ -4,10 +4,11 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { discard, recordDiscard } from "../discards.ts";
 import { EngineError, type TestKind } from "../engine.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { rename, rm } from "../../platform/retrying-files.ts";
+import { rename } from "../../platform/retrying-files.ts";
 import { decodeSave, encodeSave, InvalidSaveError } from "./save-file.ts";
 import type { Save, SequenceState } from "./save.ts";
 
@@ -95,7 +96,7 @@ export class SaveStore {
 		} catch (error) {
 			if (!isDiskFull(error) || !existsSync(this.#latest)) throw error;
 			// Removing the older save frees space for the new one.
-			await rm(this.#previous, { force: true });
+			await discard(this.#previous);
 			await writeAtomically(this.#latest, encodeSave(save), this.#previous);
 		}
 	}
@@ -135,11 +136,15 @@ export class SaveStore {
 	/** Moves the newest save aside, because a computation has found it wrong. */
 	async refuseLatest(): Promise<void> {
 		const path = [this.#latest, this.#previous].find((each) => existsSync(each));
-		if (path !== undefined) await rename(path, `${path}.refused`);
+		if (path === undefined) return;
+
+		recordDiscard(path);
+		await rename(path, `${path}.refused`);
 	}
 
-	async remove(): Promise<void> {
-		await rm(this.#previous, { force: true });
-		await rm(this.#latest, { force: true });
+	/** `isShort` is true at the end of a short test. */
+	async remove({ isShort = false } = {}): Promise<void> {
+		await discard(this.#previous, { isShort });
+		await discard(this.#latest, { isShort });
 	}
 }

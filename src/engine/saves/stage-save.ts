@@ -6,7 +6,8 @@ import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomically } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isSystemError } from "../../platform/file-error.ts";
-import { open, rm } from "../../platform/retrying-files.ts";
+import { open } from "../../platform/retrying-files.ts";
+import { discard } from "../discards.ts";
 import type { OnWarning } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { HEADER_BYTES } from "./save-file.ts";
@@ -90,7 +91,7 @@ export class StageSave<Value> {
 	}
 
 	async remove(): Promise<void> {
-		if (this.#path !== undefined) await explainIfRefused(rm(this.#path, { force: true }));
+		if (this.#path !== undefined) await explainIfRefused(discard(this.#path));
 	}
 
 	*#encode({ position, values }: StageState<Value>): Generator<Uint8Array> {

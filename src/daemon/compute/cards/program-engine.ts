@@ -96,7 +96,9 @@ export async function createProgramEngine(
 		],
 		async forgetFinishedTests(exponent) {
 			await own.forgetFinishedTests(exponent);
-			if (folderOf(exponent).findProof() !== undefined) await folderOf(exponent).remove();
+
+			const folder = folderOf(exponent);
+			if (folder.findProof() !== undefined) await folder.discard({ isShort: folder.isShort });
 		},
 		removeSupersededSaves: (isSuperseded) =>
 			own.removeSupersededSaves(

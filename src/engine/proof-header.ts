@@ -1,6 +1,9 @@
-// Reads the header of a proof file without verifying the proof.
+// Reads the header and the hash of a proof file without verifying the proof.
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { open } from "../../../platform/retrying-files.ts";
+import { pipeline } from "node:stream/promises";
+import { open } from "../platform/retrying-files.ts";
 
 /**
  * The header of a proof file (docs/design/engine.md). Files with several proofs have an x in POWER, and do not match.
@@ -30,4 +33,10 @@ export async function readBytes(path: string, offset: number, maxLength: number)
 	await using file = await open(path, "r");
 	const { buffer, bytesRead } = await file.read(Buffer.alloc(maxLength), 0, maxLength, offset);
 	return buffer.subarray(0, bytesRead);
+}
+
+export async function hashFile(path: string): Promise<string> {
+	const hash = createHash("sha256");
+	await pipeline(createReadStream(path, { highWaterMark: 2 ** 20 }), hash);
+	return hash.digest("base64url");
 }
