@@ -30,6 +30,9 @@ export const MIN_TRANSFORM_EXPONENT = 600;
  */
 export const MAX_TRANSFORM_EXPONENT = 400_000_000;
 
+/** The exponents for which a graphics card has a transform (gpu/shapes.ts). A card with low limits has fewer. */
+export const CARD_EXPONENTS = { min: 552_960, max: 391_000_000 } as const;
+
 /**
  * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the largest with a transform
  * of 16K words. In machine code, eight lanes typically gain 10 to 25 % up to 8K words and almost nothing from 14K words

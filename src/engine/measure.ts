@@ -1,16 +1,16 @@
 // Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture()
 // looks for hardware errors by running self-checking squarings with many transform lengths and several kernels. The
-// work runs in child processes (process/measure-main.ts), because it needs V8 flags. Both functions reject as soon as
-// a child dies or hangs.
+// work runs in child processes (process/measure-main.ts), because it needs V8 flags, and a card's driver may crash.
+// All functions reject as soon as a child dies or hangs, and with GpuError if its card fails.
 import { fork } from "node:child_process";
 import { once, setMaxListeners } from "node:events";
 import { extname } from "node:path";
 import { needsOwnSession } from "../platform/priority.ts";
-import type { BenchRow, KernelReport, TortureRow } from "./engine.ts";
+import { type BenchRow, type Card, GpuError, type KernelReport, type TortureRow } from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import { childEnvironment } from "./process/environment.ts";
 import { HANG_LIMITS, HangDetector } from "./process/hangs.ts";
-import type { BenchOrder, TortureOrder } from "./process/messages.ts";
+import type { BenchOrder, MeasureNote, MeasureOrder, TortureOrder } from "./process/messages.ts";
 
 /** Exponents of known Mersenne primes, for transforms from 512 words to about 8 million. */
 export const BENCH_EXPONENTS = [
@@ -22,6 +22,17 @@ export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
 /** A row of torture() takes about a second, so even a very slow machine stays far below this limit. */
 const TORTURE_HANG_LIMITS = { ...HANG_LIMITS, busySeconds: 300 };
+
+/** The devices that OpenCL offers. Rejects with GpuError if there is none. */
+export async function listCards(): Promise<Card[]> {
+	const cards: Card[] = [];
+	await runProcess({ list: "cards" }, "the process that asks the cards' drivers", (all: Card[]) =>
+		cards.push(...all),
+	).catch((error: Error) => {
+		throw error instanceof GpuError ? error : new GpuError(`${error.message}: update or reload the drivers`);
+	});
+	return cards;
+}
 
 /**
  * Runs the benchmark in a child process. Calls onKernels with the kernels to be measured, and then onRow with each
@@ -62,7 +73,7 @@ export async function torture(
  * in error messages.
  */
 async function runProcess(
-	order: BenchOrder | TortureOrder,
+	order: MeasureOrder,
 	description: string,
 	onAnswer: (answer: never) => void,
 	signal?: AbortSignal,
@@ -81,26 +92,28 @@ async function runProcess(
 	// A failed fork has no pid, and is reported by the "error" event.
 	if (child.pid === undefined) await once(child, "spawn");
 
-	const hung = Promise.withResolvers<never>();
+	const failed = Promise.withResolvers<never>();
 	const limits = "exponents" in order ? HANG_LIMITS : TORTURE_HANG_LIMITS;
 	const hangs = new HangDetector(child.pid!, limits, () => {
-		hung.reject(new Error(`${description} has stopped responding`));
+		failed.reject(new Error(`${description} has stopped responding`));
 	});
 	hangs.start();
 
 	const stop = (): boolean => child.kill("SIGKILL");
 	signal?.addEventListener("abort", stop);
-	child.on("message", (answer: unknown) => {
+	child.on("message", (answer: MeasureNote | null) => {
 		hangs.onMessage();
 		// The child sends null after its last answer.
 		if (answer === null) child.disconnect();
-		else onAnswer(answer as never);
+		else if ("failure" in answer) failed.reject(new GpuError(answer.failure));
+		else if ("line" in answer) process.stderr.write(`${answer.line}\n`);
+		else onAnswer(answer);
 	});
 	// Send errors are ignored: they mean that the child has exited, which is handled below.
 	child.send(order, () => {});
 
 	try {
-		const [code, killedBy] = await Promise.race([once(child, "exit"), hung.promise]);
+		const [code, killedBy] = await Promise.race([once(child, "exit"), failed.promise]);
 		if (code !== 0 && signal?.aborted !== true) {
 			throw new Error(`${description} ended with ${killedBy ?? `exit code ${code}`}`);
 		}

@@ -8,7 +8,7 @@
 //
 // All these numbers are stored in "slots", numbered memory cells. A Product [to, a, b] sets slot `to` to a * b. The
 // methods yield the cost of each piece of their Work, so that the caller can pause them.
-import type { Product, Slot } from "../squaring/squarer.ts";
+import type { Product, Slot } from "../squaring/polynomial-squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
 

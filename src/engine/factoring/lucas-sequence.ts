@@ -6,7 +6,7 @@
 // They are stored in "slots", numbered memory cells. In this file, the slot `unit` holds V[u] for some u, and the
 // functions compute V at multiples of u. They return `Work`, a generator that the caller can pause. arithmetic.sum()
 // computes to := plus - minus + products, where a product [a, b, c] is a (b + c), and NO_SLOT is zero.
-import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
+import { NO_SLOT, type Slot } from "../squaring/polynomial-squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS } from "./stage-two-method.ts";
 
@@ -18,7 +18,7 @@ const TWO = [INPUT_SLOTS.one, INPUT_SLOTS.one];
 
 /**
  * Stores the Lucas value V[a + b] = V[a] V[b] - V[a - b] in the slot `to`. The slot `difference` holds V[a - b], and
- * must not hold V[0] = 2: such a small term would be lost in rounding (see Squarer.sumProducts).
+ * must not hold V[0] = 2: such a small term would be lost in rounding (see sumProducts()).
  */
 export function lucasAdd(arithmetic: SlotArithmetic, to: Slot, a: Slot, b: Slot, difference: Slot): Work {
 	return arithmetic.sum({ to, minus: [difference], products: [[a, b, NO_SLOT]] });

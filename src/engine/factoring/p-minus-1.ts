@@ -128,7 +128,7 @@ async function runStageTwo(
 	context.onStageTwo?.();
 
 	const pause = reportingPause(exponent, "tuning", context);
-	const squarer = await squarers.fastest(exponent, { pause, slots: plan.slots, coefficients: plan.length });
+	const squarer = await squarers.forStageTwo(exponent, { pause, slots: plan.slots, coefficients: plan.length });
 	const stage = new StageTwo({
 		squarer,
 		base,

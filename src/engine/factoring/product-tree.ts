@@ -5,7 +5,7 @@
 // Here h and all coefficients are large numbers modulo 2^p - 1, each stored in a "slot", a numbered memory cell. A
 // polynomial is the list of its coefficients' slots, starting with that of X^0.
 import { polynomialLength } from "../kernel/points.ts";
-import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
+import { NO_SLOT, type Slot } from "../squaring/polynomial-squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS } from "./stage-two-method.ts";
 

@@ -1,7 +1,7 @@
 // Arithmetic modulo 2^p - 1 on the "slots" of a Squarer, the numbered cells in which it stores large numbers. The
 // second stage of P-1 factoring uses these wrappers, most of which report their cost. A squarer also has a "current
 // value", which load() sets and keep() copies to a slot.
-import { NO_SLOT, type Product, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
+import { NO_SLOT, type Product, type Slot, type PolynomialSquarer, type Sum } from "../squaring/polynomial-squarer.ts";
 import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
 
 /**
@@ -16,9 +16,9 @@ export function slotRange(first: Slot, count: number): Slot[] {
 }
 
 export class SlotArithmetic {
-	readonly #squarer: Squarer;
+	readonly #squarer: PolynomialSquarer;
 
-	constructor(squarer: Squarer) {
+	constructor(squarer: PolynomialSquarer) {
 		this.#squarer = squarer;
 	}
 

@@ -8,16 +8,16 @@
 // "slots", which are numbered like the registers of a calculator.
 import type { CheckedRecord } from "../checksums.ts";
 import type { Sweep } from "../saves/save.ts";
-import type { Slot, Squarer } from "../squaring/squarer.ts";
+import type { Slot, PolynomialSquarer } from "../squaring/polynomial-squarer.ts";
 import { SlotArithmetic, type Work } from "./slot-arithmetic.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 
 export abstract class StageTwoMethod {
-	protected readonly squarer: Squarer;
+	protected readonly squarer: PolynomialSquarer;
 	protected readonly arithmetic: SlotArithmetic;
 	protected readonly state: StageTwoState;
 
-	constructor(squarer: Squarer, state: StageTwoState) {
+	constructor(squarer: PolynomialSquarer, state: StageTwoState) {
 		this.squarer = squarer;
 		this.arithmetic = new SlotArithmetic(squarer);
 		this.state = state;

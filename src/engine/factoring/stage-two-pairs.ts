@@ -6,7 +6,7 @@
 // is a multiple of h^113 - 1 and of h^127 - 1. So this method stores h^(d^2) for many baby steps, and needs one
 // multiplication for each pair that prime-pairs.ts chooses.
 import { isPrime } from "../integers/primes.ts";
-import type { Slot } from "../squaring/squarer.ts";
+import type { Slot } from "../squaring/polynomial-squarer.ts";
 import { babyStepsOf, nearestGiantIndex, RELOCATION_FACTOR } from "./baby-steps.ts";
 import { pairUp } from "./prime-pairs.ts";
 import type { Work } from "./slot-arithmetic.ts";

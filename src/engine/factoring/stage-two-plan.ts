@@ -11,7 +11,7 @@
 import { MAX_SUMS } from "../kernel/kernel.ts";
 import { polynomialLength } from "../kernel/points.ts";
 import type { Sweep } from "../saves/save.ts";
-import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/squarer.ts";
+import { maxCoefficients, PRODUCTS_PER_COEFFICIENT } from "../squaring/polynomial-squarer.ts";
 import { babyStepCount, nearestGiantIndex, RELOCATION_FACTOR, STEPS } from "./baby-steps.ts";
 import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
 

@@ -25,7 +25,7 @@
 // The next window is G[21] to G[24]. All numbers are stored in "slots", the squarer's memory cells. The product is the
 // squarer's current value, which multiplyByKept() multiplies by a slot. The methods yield the cost of each piece of
 // `Work`, so that the caller can pause them.
-import type { Product, Slot, Squarer } from "../squaring/squarer.ts";
+import type { Product, Slot, PolynomialSquarer } from "../squaring/polynomial-squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { Chirp } from "./chirp.ts";
 import { buildPolynomial, resultFrom } from "./product-tree.ts";
@@ -47,7 +47,7 @@ export class PolynomialMethod extends StageTwoMethod {
 	 */
 	#window: readonly Slot[];
 
-	constructor(squarer: Squarer, state: StageTwoState) {
+	constructor(squarer: PolynomialSquarer, state: StageTwoState) {
 		super(squarer, state);
 		const plan = state.get("plan");
 

@@ -30,7 +30,7 @@
 //     lucasLadder(k, V[u], neighbours)                            neighbours := V[k u], V[(k + 1) u]
 //     lucasNext(V[u], neighbours)                                 returns the neighbours for k + 1
 import type { Sweep } from "../saves/save.ts";
-import { NO_SLOT, type Slot, type Sum } from "../squaring/squarer.ts";
+import { NO_SLOT, type Slot, type Sum } from "../squaring/polynomial-squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { lucasAdd, lucasLadder, lucasNext, type Neighbours } from "./lucas-sequence.ts";
 import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";

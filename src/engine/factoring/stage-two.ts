@@ -18,8 +18,8 @@ import { now } from "../host/machine.ts";
 import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, Save, SequenceState, Sweep } from "../saves/save.ts";
 import { Sequence } from "../sequence/sequence.ts";
-import { STEP_MS } from "../sequence/sequence-run.ts";
-import type { Squarer } from "../squaring/squarer.ts";
+import { STEP_MS } from "../host/steps.ts";
+import type { PolynomialSquarer } from "../squaring/polynomial-squarer.ts";
 import type { Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS, type Position, type StageTwoFields, type StageTwoState } from "./stage-two-method.ts";
 import { PairMethod } from "./stage-two-pairs.ts";
@@ -47,7 +47,7 @@ interface StageTwoOptions {
 	 */
 	readonly from: number;
 	readonly sweep?: Sweep | undefined;
-	readonly squarer: Squarer;
+	readonly squarer: PolynomialSquarer;
 	/** h, the result of the first stage, or h + 1/h for the recurrence. */
 	readonly base: Uint8Array;
 	readonly plan: StageTwoPlan;
@@ -66,6 +66,7 @@ interface StageTwoOptions {
  */
 export class StageTwo extends Sequence {
 	readonly kind = "P-1 stage 2";
+	declare squarer: PolynomialSquarer;
 	readonly #state: StageTwoState;
 	readonly #base: Point;
 	/** Each call of next() does a small piece of the work and yields its cost. */
@@ -133,7 +134,7 @@ export class StageTwo extends Sequence {
 		return Promise.resolve(true);
 	}
 
-	override rollBack(squarer: Squarer): void {
+	override rollBack(squarer: PolynomialSquarer): void {
 		super.rollBack(squarer);
 		this.#state.set("position", this.#state.get("verifiedPosition"));
 		this.#state.set("costSoFar", this.iteration);

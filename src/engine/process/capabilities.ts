@@ -4,6 +4,7 @@
 import type { KernelReport, OnWarning } from "../engine.ts";
 import { Factoring } from "../factoring/factoring.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
+import type { CardSquarers } from "../gpu/card-squarers.ts";
 import { CostModel } from "../host/cost-model.ts";
 import { CRASH_LIMITS } from "../host/flags.ts";
 import { findKernels, laneKernel, whySlow } from "../squaring/kernels.ts";
@@ -20,7 +21,7 @@ export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
 /**
  * Selects the kernels and creates the objects that a compute process works with. Rejects with EngineError if the user
- * chose a kernel that cannot be used here.
+ * chose a kernel or a card that cannot be used here.
  */
 export async function findCapabilities(settings: ComputeSettings, onLog: OnWarning) {
 	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, maxMemoryBytes, slotShare } = settings;
@@ -34,27 +35,44 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	await plans.read();
 
 	const memory = { memoryBytes, maxMemoryBytes, slotShare };
-	const squarers = new SquarerSource({ threads, kernels, isNamed, ...memory, plans, onRefused: onLog });
+	const processor = new SquarerSource({ threads, kernels, isNamed, ...memory, plans, onRefused: onLog });
+	const onCard = await openCard(settings, processor, onLog);
+	const squarers = onCard ?? processor;
 	const costs = new CostModel({ measure: (exponent) => squarers.msPerIteration(exponent) });
 	const loadKernel = () => loadFactorKernel({ choice: allowsNative ? choice : "wasm-fma-256", fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
-	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels) : undefined;
+	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels, onCard) : undefined;
 
 	const report: KernelReport = {
 		kernels: kernels.first === undefined ? ["bigint"] : kernels.usable,
 		refused: kernels.refused,
-		whySlow: allowsNative && !isNamed ? whySlow() : undefined,
+		whySlow: allowsNative && !isNamed && onCard === undefined ? whySlow() : undefined,
+		card: onCard?.card,
 	};
 	return { report, squarers, factoring, costs, lanes };
 }
 
+/** The code for cards is loaded only if the user has chosen one. */
+async function openCard(
+	{ gpu, timerScale }: Pick<ComputeSettings, "gpu" | "timerScale">,
+	processor: SquarerSource,
+	onLog: OnWarning,
+): Promise<CardSquarers | undefined> {
+	if (gpu === undefined) return undefined;
+
+	const { CardSquarers } = await import("../gpu/card-squarers.ts");
+	return new CardSquarers({ gpu, timerScale }, processor, onLog);
+}
+
 /** What is needed to test several small exponents side by side, one in each SIMD lane. */
-function laneSupport(kernel: LaneKernelName, kernels: TrustedKernels) {
+function laneSupport(kernel: LaneKernelName, kernels: TrustedKernels, onCard: CardSquarers | undefined) {
 	const count = lanesOf(kernel);
 	return {
 		count,
 		passesCheck: (length: number) => kernels.passesCheck(kernel, defaultShape(length, kernel)),
 		createSquarer: (exponents: readonly number[]) => {
+			onCard?.tellOutOfRange(exponents[0]!);
+
 			// If there are fewer exponents than lanes, the last one fills the remaining lanes.
 			const padded = Array.from({ length: count }, (_, i) => exponents[i] ?? exponents.at(-1)!);
 			const length = Math.max(...exponents.map((exponent) => lengthFor(exponent)));

@@ -8,6 +8,7 @@ import { EngineError } from "../engine.ts";
 import { removeOldFiles } from "../saves/remove-saves.ts";
 import { testsFolder } from "../saves/saves.ts";
 import { findCapabilities } from "./capabilities.ts";
+import { codeOfFailure } from "./failures.ts";
 import { HEARTBEAT_MS } from "./hangs.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 import { createOrderRunner, type OrderRunner } from "./order-runner.ts";
@@ -97,7 +98,7 @@ function failOrders(error: unknown): undefined {
 	if (!(error instanceof EngineError)) throw error;
 	for (const task of tasks.inState("waiting")) {
 		tasks.remove(task);
-		send({ type: "failed", id: task.id, reason: error.message });
+		send({ type: "failed", id: task.id, reason: error.message, code: codeOfFailure(error) });
 	}
 	return undefined;
 }

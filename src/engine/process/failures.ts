@@ -1,7 +1,7 @@
 // Carries the class of an EngineError from a compute process to the engine, as a code in the "failed" report.
-import { EngineError, MemoryError, NotAProofError } from "../engine.ts";
+import { EngineError, GpuError, MemoryError, NotAProofError } from "../engine.ts";
 
-const CLASSES = { "not-a-proof": NotAProofError, memory: MemoryError };
+const CLASSES = { "not-a-proof": NotAProofError, memory: MemoryError, gpu: GpuError };
 
 export type FailureCode = keyof typeof CLASSES;
 

@@ -1,9 +1,10 @@
-// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back
-// rows of results, and exits.
+// The entry point of the child processes of measure.ts. It receives one order, sends back rows of results, and exits.
 import { setImmediate } from "node:timers/promises";
-import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
+import { blamingCard } from "../card-choice.ts";
+import { type BenchRow, EngineError, type GpuChoice, GpuError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import { measureNsPerK } from "../factoring/trial-factoring.ts";
+import type { CardSquarers } from "../gpu/card-squarers.ts";
 import { suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import type { KernelName } from "../kernel/variants.ts";
 import type { KernelChoice } from "../limits.ts";
@@ -12,36 +13,72 @@ import { runSequence } from "../sequence/sequence-run.ts";
 import { availableKernels, findKernels } from "../squaring/kernels.ts";
 import { largestExponent } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
+import { PlanFile } from "../squaring/plan.ts";
+import { SquarerSource } from "../squaring/squarer-source.ts";
 import { preferChosenKernel } from "../squaring/trusted-kernels.ts";
 import type { Squarer } from "../squaring/squarer.ts";
+import { SquaringTimer } from "../squaring/squaring-timer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
 import { tune } from "../squaring/tune.ts";
 import { LENGTHS } from "../transform/shape.ts";
-import type { BenchOrder, TortureOrder } from "./messages.ts";
+import type { BenchOrder, MeasureNote, MeasureOrder, TortureOrder } from "./messages.ts";
 
-process.once("message", (order: BenchOrder | TortureOrder) => void answer(order));
+process.once("message", (order: MeasureOrder) => void answer(order));
 process.once("disconnect", () => process.exit());
 
-async function answer(order: BenchOrder | TortureOrder): Promise<void> {
-	for await (const row of "exponents" in order ? bench(order) : torture(order)) {
-		// If the send fails, the parent has ended and the remaining rows are not needed.
-		process.send?.(row, undefined, undefined, (error) => error !== null && process.exit());
-		// Lets timers run, and notices if the parent has ended.
-		await setImmediate();
+async function answer(order: MeasureOrder): Promise<void> {
+	try {
+		for await (const row of await rowsFor(order)) {
+			send(row);
+			// Lets timers run, and notices if the parent has ended.
+			await setImmediate();
+		}
+	} catch (error) {
+		if (!(error instanceof GpuError)) throw error;
+		send({ failure: error.message } satisfies MeasureNote);
 	}
+
 	// The parent disconnects when it has read this null. Disconnecting here would discard unread messages on Windows.
 	process.send?.(null, undefined, undefined, () => {});
+}
+
+async function rowsFor(order: MeasureOrder): Promise<Iterable<object> | AsyncIterable<object>> {
+	if ("list" in order) {
+		const { cardOf, listDevices } = await import("../gpu/devices.ts");
+		return [listDevices().map(cardOf)];
+	}
+
+	const card = order.gpu === undefined ? undefined : await openCard(order.gpu);
+	return "exponents" in order ? bench(order, card) : torture(order, card);
+}
+
+function send(message: object): void {
+	// If the send fails, the parent has ended and the remaining rows are not needed.
+	process.send?.(message, undefined, undefined, (error) => error !== null && process.exit());
+}
+
+async function openCard(gpu: GpuChoice): Promise<CardSquarers> {
+	const { CardSquarers } = await import("../gpu/card-squarers.ts");
+	const kernels = preferChosenKernel("auto", findKernels({ native: true }));
+	const processor = new SquarerSource({ threads: 1, kernels, plans: new PlanFile({ dataDir: null }) });
+	return new CardSquarers({ gpu }, processor, (line) => send({ line } satisfies MeasureNote));
 }
 
 /** The speed of trial factoring is measured from 2^65 to 2^66. */
 const FACTOR_BITS = 66;
 
-function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<KernelReport | BenchRow> {
+function* bench(
+	{ exponents, threads, kernel: choice }: BenchOrder,
+	card?: CardSquarers,
+): Generator<KernelReport | BenchRow> {
 	const report = kernelsFor(choice);
-	yield report;
+	yield { ...report, card: card?.card };
 	const factorKernel = loadFactorKernel({ choice });
 	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
-		const { length, kernel, msPerIteration } = tune(exponent, { threads, kernels: report.kernels });
+		const { length, kernel, msPerIteration } =
+			card?.measure(exponent) ?? tune(exponent, { threads, kernels: report.kernels });
+		if (kernel !== "opencl") card?.tellOutOfRange(exponent);
+
 		// The candidates are 2kp + 1, so the range from 2^65 to 2^66 contains 2^64 / p values of k.
 		const factoringSeconds =
 			(measureNsPerK(factorKernel, exponent, FACTOR_BITS) * 2 ** (FACTOR_BITS - 2)) / exponent / 1e9;
@@ -81,32 +118,56 @@ const EXPONENT_SHARE = 0.995;
  */
 const STRIDE = 61;
 
-async function* torture({ worker, workers, seconds, nice }: TortureOrder): AsyncGenerator<TortureRow> {
+/** A card's row is longer, because its kernels take seconds to compile. */
+const CARD_ROW_MS = 10_000;
+
+/** A transform length with one kernel. */
+interface Row {
+	readonly create: () => Squarer;
+	readonly squarings: (squarer: Squarer) => number;
+}
+
+async function* torture(order: TortureOrder, card?: CardSquarers): AsyncGenerator<TortureRow> {
+	const { worker, workers, seconds, nice } = order;
 	trySetPriority(nice);
 	suspendWithParent();
 
-	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
-	const rows = availableKernels().flatMap((kernel) => lengths.map((length) => ({ kernel, length })));
+	const rows = card === undefined ? processorRows() : cardRows(card, Math.min(CARD_ROW_MS, 1_000 * seconds));
 	const started = performance.now();
 	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) {
-		yield testRow(rows[(i * STRIDE) % rows.length]!);
+		yield testRow(rows[(i * STRIDE) % rows.length]!).catch((error: Error) => {
+			throw blamingCard(error, card?.card);
+		});
 	}
 }
 
+function processorRows(): Row[] {
+	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
+	const rowFor = (kernel: KernelName, length: number): Row => {
+		const exponent = Math.floor(largestExponent(length, kernel) * EXPONENT_SHARE);
+		return {
+			create: () => new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 }),
+			squarings: () => Math.ceil(ROW_NS / NS_PER_WORD / length),
+		};
+	};
+	return availableKernels().flatMap((kernel) => lengths.map((length) => rowFor(kernel, length)));
+}
+
+function cardRows(card: CardSquarers, rowMs: number): Row[] {
+	return card.lengths.map((length) => ({
+		create: () => card.withLength(Math.floor(largestExponent(length) * EXPONENT_SHARE), length),
+		squarings: (squarer) => Math.ceil(rowMs / new SquaringTimer(squarer, rowMs / 100).fastest()),
+	}));
+}
+
 /** Runs the start of a PRP test, whose error check detects practically every wrong result. */
-async function testRow({
-	kernel,
-	length,
-}: {
-	readonly kernel: KernelName;
-	readonly length: number;
-}): Promise<TortureRow> {
-	const exponent = Math.floor(largestExponent(length, kernel) * EXPONENT_SHARE);
-	const squarings = Math.ceil(ROW_NS / NS_PER_WORD / length);
-	const create = (): Squarer =>
-		new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 });
-	const sequence = new ProbablePrime({ squarer: create(), iterations: squarings });
+async function testRow(row: Row): Promise<TortureRow> {
+	const squarer = row.create();
+	const { kernel, transformLength: length, exponent } = squarer;
+	const squarings = row.squarings(squarer);
+
+	const sequence = new ProbablePrime({ squarer, iterations: squarings });
 	// After an error, retry with fresh tables but the same kernel and length, since those are what this row tests.
-	const { history } = await runSequence(sequence, { squarers: { safer: create } });
+	const { history } = await runSequence(sequence, { squarers: { safer: row.create } });
 	return { kernel, length, exponent, squarings, roundOff: history.roundOff, errors: history.errors };
 }

@@ -8,6 +8,7 @@
 import { codeOfFailure } from "./failures.ts";
 import { trySetPriority } from "../../platform/priority.ts";
 import { FenceError, isOutOfReach, retryAfterOutage } from "../../platform/write-fence.ts";
+import { blamingCard } from "../card-choice.ts";
 import { checksumOfResult } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
@@ -21,12 +22,15 @@ import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./messages.
 import { testGroup } from "./side-by-side.ts";
 import type { Task, Tasks } from "./tasks.ts";
 
+/** A card's minutes are worth more than the wear that its saves cause. */
+const MAX_CARD_SAVE_INTERVAL_MS = 25 * 60_000;
+
 /** Runs tasks until none is left. It rejects only on an unexpected error, which ends the process. */
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
 	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, nice, workers }: ComputeSettings,
-	{ squarers, factoring, costs, lanes }: Capabilities,
+	{ report: { card }, squarers, factoring, costs, lanes }: Capabilities,
 	tasks: Tasks,
 	send: (report: Report) => void,
 	slowdown: TestContext["slowdown"],
@@ -94,7 +98,8 @@ export function createOrderRunner(
 			finish(task, { type: "result", id, result });
 		} catch (error) {
 			if (error instanceof EngineError) {
-				finish(task, { type: "failed", id, reason: error.message, code: codeOfFailure(error) });
+				const failure = blamingCard(error, card);
+				finish(task, { type: "failed", id, reason: failure.message, code: codeOfFailure(failure) });
 			} else if (abort.signal.aborted && error === abort.signal.reason) {
 				finish(task, { type: "aborted", id });
 			} else {
@@ -121,6 +126,7 @@ export function createOrderRunner(
 			dataDir,
 			saveIntervalMs,
 			saveBytesPerDay,
+			maxSaveIntervalMs: card && MAX_CARD_SAVE_INTERVAL_MS,
 			progressIntervalMs,
 			signal: abort.signal,
 			squarers,

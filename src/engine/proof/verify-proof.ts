@@ -13,6 +13,7 @@ import { pipeline } from "node:stream/promises";
 import { checksumOfResult, isIntact, resultWithChecksum, withChecksum } from "../checksums.ts";
 import { EngineError, NotAProofError, type ProofVerdict } from "../engine.ts";
 import { now } from "../host/machine.ts";
+import { inSteps } from "../host/steps.ts";
 import { type Pause, pauseUnlessAborted, yieldToEventLoop } from "../host/thread-task.ts";
 import { isZero } from "../integers/residue-bytes.ts";
 import type { StageSave } from "../saves/stage-save.ts";
@@ -45,8 +46,6 @@ interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs" |
  * is used for progress reports.
  */
 const POWER_SQUARINGS = 90;
-/** The work between two pauses, in squarings times bits (typically less than 0.1 s). */
-const STEP_BITS = 5e8;
 
 const NO_RESULT = { prime: false, res64: "0".repeat(16), residueType: RESIDUE_TYPE.final } as const;
 /** The outcome if the rounding error was so large that the arithmetic may have been wrong. */
@@ -201,22 +200,19 @@ class Attempt {
 	 */
 	async #square(folded: Folded, squarings: number): Promise<Uint8Array | undefined> {
 		const squarer = this.#squarer;
-		const stepLength = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
 		const run = await this.#saves.nextRun(squarer, folded, squarings);
 		this.#costSoFar += run.resumedAt;
 
 		const resumedAt = run.resumedAt === 0 ? 0 : this.#costSoFar;
-		for (let done = run.resumedAt; done < squarings; done += stepLength) {
-			const count = Math.min(stepLength, squarings - done);
-			const before = now();
-			squarer.square(count);
+		const range = { exponent: squarer.exponent, from: run.resumedAt, to: squarings };
+		for (const { done, count, msPerSquaring } of inSteps(range, (_, length) => squarer.square(length))) {
 			this.#context.onSquarings(count);
 			this.#costSoFar += count;
 			if (!this.#isRoundOffSafe()) return undefined;
 
-			this.#reportIfDue(resumedAt, (now() - before) / count);
+			this.#reportIfDue(resumedAt, msPerSquaring);
 			await yieldToEventLoop();
-			await run.onStep(done + count);
+			await run.onStep(done);
 			this.#context.signal.throwIfAborted();
 		}
 

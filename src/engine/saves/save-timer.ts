@@ -17,15 +17,20 @@ const FIRST_SAVE_MS = 240_000;
 export interface SaveLimits {
 	readonly saveIntervalMs?: number;
 	readonly saveBytesPerDay?: number;
+	/** Overrules the limits on the bytes and the time that saves may take. */
+	readonly maxSaveIntervalMs?: number | undefined;
 }
 
 export class SaveTimer {
 	readonly #intervalMs: number;
+	readonly #maxIntervalMs: number;
 	#dueAt: number;
 
-	constructor(exponent: number, { saveIntervalMs = Infinity, saveBytesPerDay = Infinity }: SaveLimits) {
+	constructor(exponent: number, limits: SaveLimits) {
+		const { saveIntervalMs = Infinity, saveBytesPerDay = Infinity, maxSaveIntervalMs = Infinity } = limits;
 		const saveBytes = RESIDUES_PER_SAVE * Math.ceil(exponent / 8);
 		this.#intervalMs = Math.max(saveIntervalMs, (DAY_MS * saveBytes) / saveBytesPerDay);
+		this.#maxIntervalMs = Math.max(saveIntervalMs, maxSaveIntervalMs);
 		this.#dueAt = now() + Math.min(this.#intervalMs, Math.max(saveIntervalMs, FIRST_SAVE_MS));
 	}
 
@@ -36,6 +41,7 @@ export class SaveTimer {
 	/** Schedules the next save. Call it after each save, with the time at which that save began. */
 	recordSave(startedAt: number): void {
 		const tookMs = now() - startedAt;
-		this.#dueAt = startedAt + (this.#intervalMs === 0 ? 0 : Math.max(this.#intervalMs, tookMs / MAX_SAVE_SHARE));
+		const intervalMs = this.#intervalMs === 0 ? 0 : Math.max(this.#intervalMs, tookMs / MAX_SAVE_SHARE);
+		this.#dueAt = startedAt + Math.min(intervalMs, this.#maxIntervalMs);
 	}
 }

@@ -3,7 +3,8 @@
 // reference for the fast code, and as a last resort.
 import { DamagedStateError } from "../checksums.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
-import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squarer, type Sum } from "./squarer.ts";
+import { NO_SLOT, type Product, type Slot, type PolynomialSquarer, type Sum } from "./polynomial-squarer.ts";
+import type { Digits, Residue } from "./squarer.ts";
 
 /**
  * The return value of operations that yield their progress. BigInt does the whole work in one step, so the only value
@@ -11,7 +12,7 @@ import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squar
  */
 const ALL_IN_ONE_STEP = [1] as const;
 
-export class BigIntSquarer implements Squarer {
+export class BigIntSquarer implements PolynomialSquarer {
 	/** Number of bits of the modulus. */
 	readonly exponent: number;
 	readonly slots: number;

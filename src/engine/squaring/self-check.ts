@@ -11,7 +11,8 @@ import { COPRIME_STAGES } from "../kernel/points.ts";
 import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { type Shape, shapesFor } from "../transform/shape.ts";
-import { NO_SLOT, ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
+import { NO_SLOT, type Sum } from "./polynomial-squarer.ts";
+import { ROUND_OFF_LIMIT } from "./squarer.ts";
 import { LaneSquarer } from "./transform-squarer.ts";
 
 /**

@@ -1,4 +1,4 @@
-// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates the fastest one for
+// The factory for the processor's squarers, which do arithmetic modulo 2^p - 1 (squarer.ts). It creates the fastest one for
 // normal work, a safer one after an error, and a different one to confirm a prime.
 //
 // A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and its shape
@@ -7,7 +7,6 @@
 // falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError, MEMORY_OPTION, MemoryError } from "../engine.ts";
-import type { Pause } from "../host/thread-task.ts";
 import { isNative, type KernelName, lanesOf } from "../kernel/variants.ts";
 import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
@@ -15,33 +14,11 @@ import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.
 import { BigIntSquarer } from "./bigint-squarer.ts";
 import { lengthFor, lengthForCheckedTest, nextLength, supportsLength } from "./lengths.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
-import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
+import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type PolynomialSquarer } from "./polynomial-squarer.ts";
+import type { RunError, Squarers, StageTwoUse } from "./squarers.ts";
 import { SquaringTimer } from "./squaring-timer.ts";
 import { TransformSquarer } from "./transform-squarer.ts";
 import { type TuningOptions, TuningPolicy } from "./tuning-policy.ts";
-
-/** The cause of an error, and the number of errors since the last check that passed. */
-export interface RunError {
-	readonly cause: "round-off" | "check";
-	readonly errorsInARow: number;
-}
-
-/** What the caller of fastest() will do with the squarer. */
-interface IntendedUse {
-	/** Whether a Gerbicz check covers every squaring. Default: false. */
-	readonly isChecked?: boolean;
-	/** How many squarings the caller plans to do, which decides whether FFT tuning is worthwhile. Default: 0. */
-	readonly iterations?: number;
-	/**
-	 * Called regularly while FFT tuning runs in a worker thread, as it does for large exponents. If it rejects, the
-	 * tuning is cancelled.
-	 */
-	readonly pause: Pause;
-	/** The number of slots, which store other residues to multiply by. Default: 0. */
-	readonly slots?: number;
-	/** The maximum number of coefficients in a product of polynomials. Default: 0. */
-	readonly coefficients?: number;
-}
 
 /** The fixed slot count with BigInt, whose exponents are so small that memory hardly matters. */
 const BIGINT_SLOTS = 500;
@@ -78,7 +55,7 @@ interface SquarerSourceOptions extends TuningOptions {
 	readonly onRefused?: (line: string) => void;
 }
 
-export class SquarerSource {
+export class SquarerSource implements Squarers {
 	readonly #options: SquarerSourceOptions;
 	readonly #tuning: TuningPolicy;
 
@@ -93,8 +70,8 @@ export class SquarerSource {
 	 */
 	async fastest(
 		exponent: number,
-		{ isChecked = false, iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
-	): Promise<Squarer> {
+		{ isChecked = false, iterations = 0, pause, slots = 0, coefficients = 0 }: StageTwoUse,
+	): Promise<PolynomialSquarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const usual = this.#lengthFor(exponent, coefficients);
 
@@ -104,6 +81,10 @@ export class SquarerSource {
 		const length = mayBeShorter ? lengthForCheckedTest(exponent, this.#options.kernels.first) : usual;
 		await this.#tuning.prepareFor(iterations, exponent, length, pause);
 		return this.#create(exponent, { length, slots, coefficients });
+	}
+
+	forStageTwo(exponent: number, use: StageTwoUse): Promise<PolynomialSquarer> {
+		return this.fastest(exponent, use);
 	}
 
 	/** The time of one squaring on this machine, from the saved measurements or from a short new one. */
@@ -155,7 +136,7 @@ export class SquarerSource {
 	 * failed check it tries a fresh copy first, then another kernel, then longer transforms. BigInt is the last resort
 	 * for small exponents, and is replaced only if it is damaged.
 	 */
-	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
+	safer(failed: PolynomialSquarer, { cause, errorsInARow }: RunError): PolynomialSquarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
 		if (length === 0) return failed.takeRoundOff() === 0 ? failed : new BigIntSquarer(exponent, slots);
 		if (errorsInARow >= ERRORS_BEFORE_BIGINT && exponent <= MAX_BIGINT_FALLBACK_EXPONENT) {
@@ -179,7 +160,7 @@ export class SquarerSource {
 	 * Returns a squarer to confirm a result. Where possible it has the next longer transform, which is unlikely to make
 	 * the same errors.
 	 */
-	different(exponent: number, transformLength: number, slots = 0): Squarer {
+	different(exponent: number, transformLength: number, slots = 0): PolynomialSquarer {
 		// `transformLength` is 0 if the first run ended with BigInt, for example after several errors.
 		return this.#create(exponent, { length: nextLength(transformLength || this.#lengthFor(exponent)), slots });
 	}
@@ -222,7 +203,7 @@ export class SquarerSource {
 		};
 	}
 
-	#create(exponent: number, spec: SquarerSpec): Squarer {
+	#create(exponent: number, spec: SquarerSpec): PolynomialSquarer {
 		const { length, slots, coefficients = 0 } = spec;
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 

@@ -1,11 +1,8 @@
 // The interface for the engine's arithmetic modulo 2^p - 1. A squarer holds one current value x, the "residue", which
-// its methods change in place. It may also have numbered "slots" that store other residues to multiply by.
-// BigIntSquarer is the simple implementation, and TransformSquarer the fast one, based on a floating-point Fourier
-// transform. Both must agree in every bit.
-import { NO_SLOT, type Slot } from "../kernel/kernel.ts";
-import type { Sum } from "../transform/records.ts";
-
-export { NO_SLOT, type Slot, type Sum };
+// its methods change in place. It may also have a "slot" that stores another residue to multiply by. BigIntSquarer is
+// the simple implementation. TransformSquarer and ../gpu/gpu-squarer.ts are fast ones, based on a floating-point
+// Fourier transform. All must agree in every bit.
+import type { Slot } from "../kernel/kernel.ts";
 
 /** A residue in the internal format of a squarer. Another squarer may use another format. */
 export type Digits = Int32Array;
@@ -15,9 +12,6 @@ export type Digits = Int32Array;
  * the BigInt.
  */
 export type Residue = bigint | Uint8Array;
-
-/** A multiplication: slot `to` becomes slot `a` times slot `b`. */
-export type Product = readonly [to: Slot, a: Slot, b: Slot];
 
 /**
  * If a result of the transform is farther than this from the nearest integer, it may have been rounded to the wrong
@@ -29,21 +23,6 @@ export const ROUND_OFF_LIMIT = 0.4;
  * warning.
  */
 export const CHECKED_ROUND_OFF_LIMIT = 0.49;
-
-/**
- * Returns the longest polynomial, in coefficients, that stage 2 of P-1 uses with this many slots. Its polynomial method
- * stores one coefficient per slot. Below 64 slots that method is not used, and the recurrence method needs three slots
- * for every two coefficients.
- */
-export function maxCoefficients(slots: number): number {
-	return slots < 64 ? Math.floor((2 * slots) / 3) : slots;
-}
-
-/**
- * In multiplyPolynomials(), the shorter input may be at most this fraction of the result's length. That bounds the
- * number of products summed into each coefficient, and therefore the rounding error.
- */
-export const PRODUCTS_PER_COEFFICIENT = 2 / 3;
 
 export interface Squarer {
 	readonly exponent: number;
@@ -81,39 +60,12 @@ export interface Squarer {
 	multiplyIntoProduct(): void;
 	/** Returns a copy of the running product. */
 	saveProduct(): Digits;
+	/** The number of slots. Only a PolynomialSquarer may have more than one. */
 	readonly slots: number;
 	/** Copies the current value to a slot. */
 	keep(slot: Slot): void;
-	/**
-	 * Multiplies the current value by a slot, or by the difference of two slots. This takes little more time than a
-	 * squaring.
-	 */
-	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void;
-	/**
-	 * The maximum number of coefficients in multiplyPolynomials(). A sum in sumProducts() may have half as many products.
-	 */
-	readonly coefficients: number;
-	/**
-	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n = result.length must be a value
-	 * of polynomialLength(). NO_SLOT stands for zero, or for a result that is not needed. The FFT implementation is lazy,
-	 * so the caller must exhaust the returned iterable. Each value is the fraction of the work done in that step.
-	 */
-	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number>;
-	/**
-	 * Computes products of slots, which must not depend on each other. Iterate over the result as for
-	 * multiplyPolynomials().
-	 */
-	multiplySlots(products: readonly Product[]): Iterable<number>;
-	/**
-	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. The fast implementation has two
-	 * restrictions:
-	 *
-	 * - It propagates the carries only in the first sum. The others must not depend on that one, and
-	 *   are only partial results: a later sum may add them, but nothing may multiply by them.
-	 * - A sum with products must not add or subtract a small number, such as 2. Beside the products it
-	 *   would be lost in rounding, and takeRoundOff() need not reveal that.
-	 */
-	sumProducts(sums: readonly Sum[]): void;
+	/** Multiplies the current value by a slot. This takes little more time than a squaring. */
+	multiplyByKept(slot: Slot): void;
 	/**
 	 * Returns and resets the largest rounding error that was measured: the distance of a result from an integer, 0 to
 	 * 0.5. It is 0 for BigInt, unless the squarer is damaged.
@@ -121,6 +73,6 @@ export interface Squarer {
 	takeRoundOff(): number;
 	/** Throws DamagedStateError if data that should be constant for this exponent has changed. */
 	assertIntact(): void;
-	/** Ends the helper threads, if any. It may be called more than once. */
+	/** Ends the helper threads, or frees the card's memory. It may be called more than once. */
 	close(): void;
 }

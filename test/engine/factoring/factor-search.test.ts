@@ -64,7 +64,8 @@ async function find(exponent: number, bounds: number | Bounds, settings: Setting
  */
 function fakeSource(squarer: (slots?: number, coefficients?: number) => Squarer, slots = 500): WorkContext["squarers"] {
 	return {
-		fastest: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots, wanted.coefficients)),
+		fastest: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots)),
+		forStageTwo: (_exponent, wanted) => Promise.resolve(squarer(wanted.slots, wanted.coefficients)),
 		slotsFor: () => slots,
 		msPerIteration: () => 1,
 		safer: (failed) => failed,

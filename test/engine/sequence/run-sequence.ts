@@ -8,7 +8,7 @@ import { ProbablePrime } from "../../../src/engine/sequence/prp.ts";
 import type { Sequence } from "../../../src/engine/sequence/sequence.ts";
 import { runSequence } from "../../../src/engine/sequence/sequence-run.ts";
 import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
-import type { RunError } from "../../../src/engine/squaring/squarer-source.ts";
+import type { RunError } from "../../../src/engine/squaring/squarers.ts";
 
 export interface RunOptions {
 	readonly exponent: number;

@@ -5,7 +5,7 @@ import { lanesOf } from "../../../src/engine/kernel/variants.ts";
 import { lengthFor, supportsLength } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
-import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
+import type { PolynomialSquarer } from "../../../src/engine/squaring/polynomial-squarer.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 
 export function createSquarer(
@@ -16,7 +16,7 @@ export function createSquarer(
 		readonly slots?: number;
 		readonly coefficients?: number;
 	} = {},
-): Squarer {
+): PolynomialSquarer {
 	const kernels = new TrustedKernels(availableKernels());
 	const { slots = 0, coefficients = 0 } = options;
 	const length = options.length ?? lengthFor(exponent, options.kernel ?? kernels.first, Math.max(1, coefficients / 2));

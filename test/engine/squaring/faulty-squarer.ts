@@ -1,6 +1,7 @@
 // A squarer in which one bit of a word of the residue flips at a chosen moment, as cosmic rays or
 // faulty memory can cause it.
-import type { Digits, Residue, Squarer } from "../../../src/engine/squaring/squarer.ts";
+import type { PolynomialSquarer } from "../../../src/engine/squaring/polynomial-squarer.ts";
+import type { Digits, Residue } from "../../../src/engine/squaring/squarer.ts";
 
 export interface Fault {
 	/** Squarings done before the bit flips, checks included. */
@@ -10,8 +11,8 @@ export interface Fault {
 	readonly bit: number;
 }
 
-export class FaultySquarer implements Squarer {
-	readonly #inner: Squarer;
+export class FaultySquarer implements PolynomialSquarer {
+	readonly #inner: PolynomialSquarer;
 	readonly #faults: Fault[];
 	#done = 0;
 
@@ -19,7 +20,7 @@ export class FaultySquarer implements Squarer {
 	 * Each fault is removed from the list when it happens, so that several squarers can share the
 	 * list.
 	 */
-	constructor(inner: Squarer, faults: Fault[]) {
+	constructor(inner: PolynomialSquarer, faults: Fault[]) {
 		this.#inner = inner;
 		this.#faults = faults;
 	}
