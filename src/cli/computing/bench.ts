@@ -5,12 +5,14 @@ import { availableParallelism, cpus } from "node:os";
 import { plural } from "../../common/plural.ts";
 import { SHARED_OPTIONS } from "../../options/options.ts";
 import { optionGroup } from "../../options/reading.ts";
-import type { BenchRow, KernelReport } from "../../engine/engine.ts";
+import { cardName } from "../../engine/card-choice.ts";
+import type { BenchRow, Card, KernelReport } from "../../engine/engine.ts";
 import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../../engine/limits.ts";
-import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../../engine/measure.ts";
+import { bench, BENCH_EXPONENTS, BENCH_FLAGS, listCards } from "../../engine/measure.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { defineCommand, switchOption } from "../command.ts";
 import { duration } from "../terminal/format.ts";
+import { GPU_OPTION } from "./gpu-option.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {
 	exponents: {
@@ -19,6 +21,11 @@ const BENCH_OPTIONS = optionGroup("Bench:", {
 		read: parseExponents,
 	},
 	threads: { ...SHARED_OPTIONS.threads, help: "maximum threads per squaring" },
+	gpu: {
+		...GPU_OPTION,
+		help: `${GPU_OPTION.help}; list: name the cards`,
+		read: (text: string) => (text === "list" ? text : GPU_OPTION.read(text)),
+	},
 	kernel: SHARED_OPTIONS.kernel,
 });
 
@@ -28,8 +35,11 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	builder: (yargs) => yargs.option("json", switchOption("print a JSON array instead of a table")),
 	examples: [
 		["$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"],
+		["$0 bench --gpu list", "name the graphics cards, and say why one is unusable"],
 	],
-	handler: async ({ exponents, threads, kernel }, { json }) => {
+	handler: async ({ exponents, threads, kernel, gpu }, { json }) => {
+		if (gpu === "list") return printCards(await listCards(), json);
+
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;
 		process.stderr.write(`${processor}, Node ${process.versions.node}, ${plural(threads, "thread")}\n`);
@@ -45,7 +55,10 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			process.stdout.write(tableLine(String(exponent), transform, row.kernel, msPerIteration.toPrecision(3), ...times));
 		};
 
-		const onKernels = ({ kernels, refused }: KernelReport): void => {
+		let usedCard: Card | undefined;
+		const onKernels = ({ kernels, refused, card }: KernelReport): void => {
+			usedCard = card;
+			if (card !== undefined) process.stderr.write(`${cardName(card)}, driver ${card.driver}\n`);
 			process.stderr.write(
 				[`kernels: ${kernels.join(", ")}`, ...refused.map((line) => `not used: ${line}`), ""].join("\n"),
 			);
@@ -56,7 +69,7 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			}
 		};
 
-		await bench({ exponents, threads, kernel }, onRow, onKernels).catch((error: Error) => {
+		await bench({ exponents, threads, kernel, gpu: gpu ?? undefined }, onRow, onKernels).catch((error: Error) => {
 			throw new CommandError(`bench: ${error.message}`);
 		});
 
@@ -64,12 +77,22 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			...row,
 			days: testSeconds(row) / 86_400,
 			processor,
+			...(row.kernel === "opencl" && { card: usedCard }),
 			runtime,
 			flags: BENCH_FLAGS,
 		}));
 		if (json) process.stdout.write(`${JSON.stringify(results, null, "\t")}\n`);
 	},
 });
+
+function printCards(cards: readonly Card[], isJson: boolean): void {
+	const describe = (card: Card): string => {
+		const place = card.pciAddress === undefined ? "" : ` at ${card.pciAddress}`;
+		const use = card.isGpu ? "is usable" : `runs on the processor, and is used only with --gpu ${card.number}`;
+		return `${cardName(card)}${place}, driver ${card.driver}, ${card.problem ?? use}`;
+	};
+	process.stdout.write(`${isJson ? JSON.stringify(cards, null, "\t") : cards.map(describe).join("\n")}\n`);
+}
 
 function parseExponents(text: string): number[] {
 	const exponents = text

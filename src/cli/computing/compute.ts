@@ -15,11 +15,14 @@ import type {
 	FactorProgress,
 	FactorResult,
 	FactorSearch,
+	KernelReport,
+	OnWarning,
 	ProofOptions,
 	ProofVerdict,
 	TestResult,
 	WorkOptions,
 } from "../../engine/engine.ts";
+import { cardName } from "../../engine/card-choice.ts";
 import { defaultPower, residueFolder } from "../../engine/proof-power.ts";
 import { hasBegun, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
 import { CommandError } from "../../platform/shutdown.ts";
@@ -36,6 +39,7 @@ import {
 import { duration } from "../terminal/format.ts";
 import { defineCommand, switchOption, withFile } from "../command.ts";
 import { progressLine } from "../terminal/progress.ts";
+import { deviceOptions, GPU_OPTION } from "./gpu-option.ts";
 import { type TaskOptions, withEngine } from "./with-engine.ts";
 import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 
@@ -53,7 +57,16 @@ async function runTask<Result>(
 	report: (result: Result) => readonly [sentence: string, line: GimpsResult],
 ): Promise<Result | undefined> {
 	const progress = json ? undefined : progressLine({ stream: process.stderr });
-	const result = await withEngine({ ...settings, onLog: (line) => progress?.log(line) }, (engine, signal) =>
+	const onLog: OnWarning = (line, kind) => {
+		if (progress !== undefined) progress.log(line);
+		// Even --json must not hide that a run will take the processor's time.
+		else if (kind === "off-card") process.stderr.write(`${line}\n`);
+	};
+	const onReady = ({ card }: KernelReport): void => {
+		if (card !== undefined) progress?.log(`${subject}: using ${cardName(card)}`);
+	};
+
+	const result = await withEngine({ ...settings, onLog, onReady }, (engine, signal) =>
 		task(engine, { signal, onProgress: progress?.show, onStep: progress?.show }),
 	);
 	if (result === undefined) {
@@ -89,6 +102,7 @@ const TEST_OPTIONS = {
 			read: Object.assign(parseKind, { choices: ["ll", "prp"] }),
 		},
 		iterations: { help: "stop after this many squarings and print the residue", read: integer(1, 1e15 - 1) },
+		gpu: GPU_OPTION,
 		kernel: SHARED_OPTIONS.kernel,
 		nice: SHARED_OPTIONS.nice,
 	}),
@@ -110,11 +124,12 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	examples: [
 		["$0 test 216091", "a probable-prime test with Gerbicz error checking; Ctrl-C saves, and rerunning resumes"],
 		["$0 test 110527 --type prp", "the same test, and its proof"],
+		["$0 test 136279841 --type prp --gpu", "a test and its proof on a graphics card"],
 		["$0 test 57885161 --iterations 1000 --json", "an interim Lucas-Lehmer residue, to compare with other programs"],
 	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
-		const { type, threads, nice, kernel } = config;
+		const { type, threads, kernel } = config;
 		const works = type === null ? ["ll", "prp"] : [type.toLowerCase()];
 		const dataDir = dataDirOfTask(config, (folder) => works.some((work) => hasBegun(folder, exponent, work)));
 
@@ -143,7 +158,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
 		const outcome = await runTask(
-			{ json: argv.json, subject: `M${exponent}`, threads, nice, kernel, dataDir },
+			{ json: argv.json, subject: `M${exponent}`, threads, ...deviceOptions(config), kernel, dataDir },
 			(engine, options) => engine.test(exponent, { ...request, ...options }),
 			(result) => [
 				interim === undefined ? testSentence(result) : `M${exponent}: ${interim} iterations`,
@@ -315,6 +330,7 @@ const CERTIFY_OPTIONS = {
 			read: path,
 		},
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
+		gpu: GPU_OPTION,
 		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 	}),
 	"data-dir": DATA_DIR_OPTION,
@@ -333,7 +349,7 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 			throw new UsageError("pass both --squarings and --start: the number of squarings and their start value");
 		}
 		await runTask(
-			{ json: argv.json, subject: `M${exponent}`, threads, dataDir },
+			{ json: argv.json, subject: `M${exponent}`, threads, ...deviceOptions(config), dataDir },
 			(engine, options) => engine.certify({ exponent, squarings, file: start }, options),
 			(result) => [
 				`M${exponent}: ${squarings} squarings certified after ${duration(result.seconds)}`,
@@ -350,6 +366,7 @@ function parseAid(text: string): string {
 
 const VERIFY_OPTIONS = {
 	...optionGroup("Verify:", {
+		gpu: GPU_OPTION,
 		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 		nice: SHARED_OPTIONS.nice,
 	}),
@@ -364,10 +381,10 @@ export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 		["$0 verify gimps-data/proof/M110527-5.proof", "the exit code is 0 if the proof is valid, and 1 if it is not"],
 	],
 	handler: async (config, argv) => {
-		const { threads, nice } = config;
+		const { threads } = config;
 		const dataDir = dataDirOfTask(config, hasBegunVerification);
 		const verdict = await runTask(
-			{ json: argv.json, subject: argv.file, threads, nice, dataDir, needsNoLock: true },
+			{ json: argv.json, subject: argv.file, threads, ...deviceOptions(config), dataDir, needsNoLock: true },
 			(engine, options) => engine.verifyProof(argv.file, options),
 			(result) => [proofSentence(result), gimpsProofVerdict(result)],
 		);
