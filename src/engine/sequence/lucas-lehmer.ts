@@ -60,7 +60,9 @@ export class LucasLehmer extends Sequence {
 	get checkDue(): boolean {
 		if (this.iteration <= Math.max(this.verified.iteration, this.#resumedAt)) return false;
 		const hasPassed = (factor: number, since: number): boolean => now() - since >= factor * this.#checkMs;
-		if (this.iteration === this.iterations) return hasPassed(LAST_INTERVAL_FACTOR, this.#lastCheckAt);
+		// A card may finish a whole test in less than that interval.
+		const isCardsTest = this.squarer.kernel === "opencl" && this.iterations === this.exponent - 2;
+		if (this.iteration === this.iterations) return isCardsTest || hasPassed(LAST_INTERVAL_FACTOR, this.#lastCheckAt);
 		return hasPassed(INTERVAL_FACTOR, this.#lastCheckAt) && hasPassed(FIRST_INTERVAL_FACTOR, this.#startedAt);
 	}
 
