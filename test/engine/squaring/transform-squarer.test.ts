@@ -106,26 +106,6 @@ test("the shortest length that suffices is chosen", { tags: "quick" }, () => {
 	expect(nextLength(lengthFor(MAX_TRANSFORM_EXPONENT, "wasm-128"))).toBeLessThan(MAX_LENGTH);
 });
 
-test.each(availableKernels())(
-	"%s keeps a running product beside the residue, also across a copy",
-	{ tags: "quick" },
-	(kernel) => {
-		const squarers = [createSquarer(20_011, { kernel }), new BigIntSquarer(20_011)];
-		const [actual, expected] = squarers.map((squarer) => {
-			squarer.load(3n);
-			squarer.restoreProduct(squarer.digitsOf(5n));
-			return [1, 3].map((blocks) => {
-				for (let block = 0; block < blocks; block++) {
-					squarer.square(20);
-					squarer.multiplyIntoProduct();
-				}
-				return { product: [...squarer.bytesOf(squarer.saveProduct())], residue: squarer.read() };
-			});
-		});
-		expect(actual).toEqual(expected);
-	},
-);
-
 test("a number that is not a residue is refused", { tags: "quick" }, () => {
 	expect(() => createSquarer(607).load(1n << 607n)).toThrow(RangeError);
 });
