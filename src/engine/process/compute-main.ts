@@ -1,5 +1,5 @@
 // The entry point of a compute process, a child process that tests and factors numbers for the engine's pool
-// (create-engine.ts). It receives orders over IPC and runs them at a low priority. When the channel to its parent
+// (pool/pool.ts). It receives orders over IPC and runs them at a low priority. When the channel to its parent
 // closes, it saves its work and exits. Only an EngineError is reported as a failed order; any other error is a bug and
 // crashes the process.
 import { NORMAL_PRIORITY, suspendWithParent, trySetPriority } from "../../platform/priority.ts";
