@@ -83,8 +83,8 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 	// Choose B1 for the memory that the user requested, even if this machine has less: stage 1 doesn't need that memory,
 	// and the search may move to a larger machine. Choose B2 for the memory available here, on every resume until stage 2
 	// starts.
-	const { b1 } = boundsFor(exponent, search, context.squarers.slotsFor(exponent, Infinity));
-	const chosen = { ...boundsFor(exponent, search, slots), b1 };
+	const { b1 } = boundsFor(exponent, search, context.squarers.slotsFor(exponent, Infinity), context);
+	const chosen = { ...boundsFor(exponent, search, slots, context), b1 };
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
 	const bounds = begun === undefined ? chosen : boundsForResuming(begun, chosen, slots);
 	if (bounds.b1 === 0) return { method: "P-1", ...bounds, factor: undefined, transformLength: 0 } as const;
@@ -103,11 +103,11 @@ function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bo
 	return { b1, b2: fitsMemory ? b2 : 0 };
 }
 
-function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bounds {
+function boundsFor(exponent: number, search: PMinusOneSearch, slots: number, { factoring }: FactoringContext): Bounds {
 	if (search.b1 === "auto") {
 		// All factors are larger than 2p, so smaller sizes count as already searched.
 		const factoredBits = Math.max(search.factoredBits, bitsForK(1, exponent));
-		return bestBounds({ exponent, factoredBits, testsSaved: search.testsSaved, slots });
+		return bestBounds({ exponent, factoredBits, slots, ...factoring.prices(exponent, search.testsSaved) });
 	}
 
 	const { b1, b2 = 0 } = search;

@@ -19,6 +19,8 @@ interface BoundsOptions {
 	readonly factoredBits: number;
 	/** Number of tests that a factor makes unnecessary. Default: 1. */
 	readonly testsSaved?: number;
+	/** The price of a squaring in stage 1, which is below 1 if a card does it. Default: 1. */
+	readonly stageOnePrice?: number;
 	/** How many numbers of p bits the second stage may hold in memory. */
 	readonly slots: number;
 }
@@ -66,13 +68,13 @@ const INTEGRATION_STEPS = 8;
  * more than they cost.
  */
 export function bestBounds(options: BoundsOptions): Bounds {
-	const { exponent, testsSaved = 1 } = options;
+	const { exponent, testsSaved = 1, stageOnePrice = 1 } = options;
 	let best = { b1: 0, b2: 0, gain: 0 };
 	if (MAX_PROBABILITY * testsSaved * exponent < FIXED_SQUARINGS) return { b1: 0, b2: 0 };
 
 	const consider = (b1: number, b2: number): number => {
-		const gain =
-			factorProbability({ ...options, b1, b2 }) * testsSaved * exponent - costInSquarings(options.slots, { b1, b2 });
+		const cost = costInSquarings(options.slots, { b1, b2 }) - (1 - stageOnePrice) * SQUARINGS_PER_B1 * b1;
+		const gain = factorProbability({ ...options, b1, b2 }) * testsSaved * exponent - cost;
 		if (gain > best.gain) best = { b1, b2, gain };
 		return gain;
 	};

@@ -16,6 +16,7 @@ import { runSequence, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Unshifted } from "../sequence/shifts.ts";
 import { reportingPause } from "../task/step-progress.ts";
 import { Euclid, MAX_QUICK_EXPONENT } from "./euclid.ts";
+import { StageOneDeferred } from "./factoring.ts";
 import type { Bounds } from "./p-minus-1-bound.ts";
 import { StageOne, stageOneExponent } from "./stage-one.ts";
 import { convertOldSave } from "./stage-one-old-saves.ts";
@@ -37,17 +38,29 @@ export function searchPMinusOne(exponent: number, bounds: Bounds, context: WorkC
 	return restartAfterDamage(exponent, context, () => runStages(exponent, bounds, context));
 }
 
+/** Runs only stage 1, and saves its result for searchPMinusOne(). */
+export async function saveStageOne(exponent: number, b1: number, context: WorkContext): Promise<{ factor: null }> {
+	const store = storeFor(exponent, [b1], context);
+	await restartAfterDamage(exponent, context, () => runStageOne(exponent, { b1, b2: Infinity }, { ...context, store }));
+	return { factor: null };
+}
+
+function storeFor(exponent: number, bounds: number[], { dataDir, onWarning }: WorkContext): SaveStore | undefined {
+	return saveStoreFor(dataDir, `M${exponent}-p-1-${bounds.join("-")}`, onWarning);
+}
+
 async function runStages(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
 	const { b1, b2 } = bounds;
 	const euclid = new Euclid(exponent, context);
 	const { modulus } = euclid;
-	const firstStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}`, context.onWarning);
-	const secondStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}-${b2}`, context.onWarning);
+	const firstStore = storeFor(exponent, [b1], context);
+	const secondStore = storeFor(exponent, [b1, b2], context);
 	// Check stage 2's requirements up front, because stage 1 can take days.
 	const isStageTwoAhead = b2 > b1 && secondStore?.exists !== true;
 	if (isStageTwoAhead && chooseStageTwo(b1, b2, context.squarers.slotsFor(exponent)) === undefined) {
 		throw lackOfMemory(exponent);
 	}
+	if (context.defersStageOne === true && secondStore?.exists !== true) throw new StageOneDeferred(b1);
 
 	const { last: h, transformLength } = await runStageOne(exponent, bounds, { ...context, store: firstStore });
 	const product =

@@ -10,6 +10,7 @@ const ACTIVITY = {
 	test: "testing",
 	factor: "factoring",
 	"factor-before-test": "factoring",
+	"stage-one": "factoring",
 	verify: "verifying",
 	certify: "certifying",
 } as const;
@@ -18,7 +19,7 @@ const ACTIVITY = {
  * One request to the engine. It waits in the queue, is then sent to a compute process, and is resolved or rejected
  * exactly once.
  */
-export interface Job extends Pick<TestOptions, "signal" | "onStep" | "onOverall"> {
+export interface Job extends Pick<TestOptions, "signal" | "onStep" | "onOverall" | "onDiskFull"> {
 	readonly id: number;
 	readonly order: WorkOrder;
 	readonly onProgress?: ((progress: never) => void) | undefined;

@@ -86,7 +86,7 @@ export class Pool {
 	/** Adds a job to the queue. The caller must pick the result and progress types that match the order. */
 	submit<Result extends WorkResult>(
 		order: WorkOrder,
-		options: Pick<Job, "signal" | "onProgress" | "onStep" | "onOverall"> = {},
+		options: Pick<Job, "signal" | "onProgress" | "onStep" | "onOverall" | "onDiskFull"> = {},
 	): Promise<Result> {
 		const { signal } = options;
 		if (this.#recovery.isClosed) return Promise.reject(new EngineError("the engine is closed"));
@@ -220,6 +220,8 @@ export class Pool {
 				if (job !== undefined) job.isInStageTwo = true;
 				return;
 			}
+			case "disk-full":
+				return worker.jobs.get(report.id)?.onDiskFull?.();
 			case "step":
 				return worker.jobs.get(report.id)?.onStep?.(report.progress);
 			case "overall":

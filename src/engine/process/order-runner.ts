@@ -11,6 +11,7 @@ import { FenceError, isOutOfReach, retryAfterOutage } from "../../platform/write
 import { blamingCard } from "../card-choice.ts";
 import { checksumOfResult } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
+import { StageOneDeferred } from "../factoring/factoring.ts";
 import { cpuSeconds } from "../host/machine.ts";
 import { describeShortage } from "../requirements.ts";
 import { hasSave, SHORT_TEST_SECONDS } from "../saves/saves.ts";
@@ -18,7 +19,7 @@ import { lengthFor } from "../squaring/lengths.ts";
 import { ExponentTest, type TestContext } from "../task/exponent-test.ts";
 import type { Capabilities } from "./capabilities.ts";
 import { chooseGroup, fitsLanes, kindOf, type TestTask } from "./lane-groups.ts";
-import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./messages.ts";
+import type { ComputeSettings, FactoringOrder, Report, StageOneDue, WorkOrder, WorkResult } from "./messages.ts";
 import { testGroup } from "./side-by-side.ts";
 import type { Task, Tasks } from "./tasks.ts";
 
@@ -144,6 +145,7 @@ export function createOrderRunner(
 				if (line !== undefined) send({ type: "log", line });
 			},
 			onStageTwo: () => send({ type: "stage-two", id }),
+			onDiskFull: () => send({ type: "disk-full", id }),
 			onOverall: (progress) => sendWithUsage({ type: "overall", id, progress }),
 			onSquarings: (count) => {
 				unreportedSquarings += count;
@@ -188,15 +190,27 @@ async function execute(order: WorkOrder, context: TestContext): Promise<WorkResu
 			const test = new ExponentTest(order, context);
 			return (await test.findFactor()) ?? test.test();
 		}
-		case "factor-before-test": {
-			const test = new ExponentTest(order, { ...context, factoring: context.factoring.withDepth(order) });
-			return (await test.findFactor()) ?? { factor: null };
-		}
+		case "factor-before-test":
 		case "factor":
-			return (await import("../factoring/factor-search.ts")).searchFactor(order, context);
+			return factor(order, context);
+		case "stage-one":
+			return (await import("../factoring/p-minus-1.ts")).saveStageOne(order.exponent, order.b1, context);
 		case "verify":
 			return (await import("../proof/verify-proof.ts")).verifyProof(order.file, context);
 		case "certify":
 			return (await import("../proof/certify.ts")).certify(order, context);
+	}
+}
+
+async function factor(order: FactoringOrder, usual: TestContext): Promise<WorkResult> {
+	const factoring = order.depth === undefined ? usual.factoring : usual.factoring.withDepth(order.depth);
+	const context = { ...usual, factoring, defersStageOne: order.defersStageOne };
+
+	try {
+		if (order.type !== "factor") return (await new ExponentTest(order, context).findFactor()) ?? { factor: null };
+		return await (await import("../factoring/factor-search.ts")).searchFactor(order, context);
+	} catch (error) {
+		if (!(error instanceof StageOneDeferred)) throw error;
+		return { factor: null, dueB1: error.b1 } as StageOneDue;
 	}
 }

@@ -176,6 +176,7 @@ export class Prover {
 				if (isDiskFull(error) && waitsForDiskSpace) {
 					if (!isWaiting) this.#log(`the disk is full: the result waits until there is room for its proof, ${file}`);
 					isWaiting = true;
+					this.#context.onDiskFull?.();
 					await this.#waitForDiskSpace();
 					continue;
 				}

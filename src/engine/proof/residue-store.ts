@@ -33,6 +33,7 @@ interface ResidueStoreOptions {
 	readonly resumedAt: number;
 	/** Called with one line for the user, once for each problem. */
 	readonly onWarning: OnWarning;
+	readonly onDiskFull?: (() => void) | undefined;
 	/** If set, a failing write never lowers the power: write() waits, and flush() rejects. */
 	readonly keepsPower?: boolean | undefined;
 	/** Signals that the test is stopping. */
@@ -216,6 +217,7 @@ export class ResidueStore {
 					? "the test waits until there is room for its proof"
 					: "keeping the proof residues in memory for now";
 				if (this.#writeError === undefined) onWarning(`M${exponent}: ${reason}: ${remedy}`, "save-failed");
+				if (waits && isDiskFull(error)) this.#options.onDiskFull?.();
 
 				this.#writeError = error;
 				return;

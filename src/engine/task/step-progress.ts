@@ -1,7 +1,6 @@
 // Reports the progress of the work that is not a sequence of squarings. FFT tuning and the gcd that ends P-1 factoring
 // run in a worker thread and cannot report progress themselves. So their completed fraction is estimated from the time
 // spent, and approaches 1 if the step takes longer than expected.
-import type { StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
@@ -19,7 +18,7 @@ const MIN_REMAINING_SHARE = 0.1;
  */
 export function reportingPause(
 	exponent: number,
-	kind: Exclude<StepProgress["kind"], "proof">,
+	kind: keyof typeof EXPECTED_SECONDS,
 	{ signal, onStep }: Pick<WorkContext, "signal" | "onStep">,
 ): Pause {
 	const pause = pauseUnlessAborted(signal);
