@@ -6,7 +6,6 @@
 // the line still calls for is done before the test. If a test finds a prime, the result is written at once, and the
 // folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
 import {
-	type Engine,
 	EngineError,
 	type FactorProgress,
 	type FactorResult,
@@ -16,6 +15,7 @@ import {
 	type WorkOptions,
 } from "../engine/engine.ts";
 import { hasPrime95Save } from "../engine/prime95-import.ts";
+import type { PipelineEngine } from "../pipeline/pipeline.ts";
 import { type Assignment, type Bounds, serverId, type TestAssignment } from "./assignment.ts";
 import { findStartValue } from "./folder-checks.ts";
 import {
@@ -35,7 +35,7 @@ import { checkFences } from "../platform/write-fence.ts";
 const MIN_B1 = 100;
 
 export interface JobDependencies {
-	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
+	readonly engine: Pick<PipelineEngine, "pipeline" | "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Returns the options for generating a proof of this PRP test, or undefined for no proof. */
@@ -166,12 +166,27 @@ async function confirmPrime(job: Job, assignment: TestAssignment): Promise<void>
 function test(job: Job, assignment: TestAssignment, { confirm }: { readonly confirm: boolean }): Promise<TestResult> {
 	const { exponent, kind, knownFactors } = assignment;
 	return job.compute(async (options) => {
-		const planned = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
-		// A test from Prime95 is never repeated for its proof. The import has checked what the user needs.
-		const isImported = planned !== undefined && hasPrime95Save(job.folder.path, exponent);
-		const proof = isImported ? { ...planned, minPower: 0 } : planned;
-		const request = { kind, knownFactors, factorFirst: false, confirm, ...(proof && { proof }) };
-		const result = await job.engine.test(exponent, { ...request, ...options });
+		let proof: ProofOptions | undefined;
+		let isImported = false;
+		const planProof = async (): Promise<ProofOptions | undefined> => {
+			const planned = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
+			// A test from Prime95 is never repeated for its proof. The import has checked what the user needs.
+			isImported = planned !== undefined && hasPrime95Save(job.folder.path, exponent);
+			proof = planned && isImported ? { ...planned, minPower: 0 } : planned;
+			return proof;
+		};
+
+		const isForCards = job.engine.pipeline?.isForCards(exponent) === true;
+		if (!isForCards) await planProof();
+		const plan = isForCards ? { planProof, isConfirmation: confirm } : proof && { proof };
+		const result = await job.engine.test(exponent, {
+			kind,
+			knownFactors,
+			factorFirst: false,
+			confirm,
+			...plan,
+			...options,
+		});
 
 		// A prime is reported in any case.
 		if (proof === undefined || isImported || result.prime || "proof" in result) return result;

@@ -34,6 +34,8 @@ interface WorkersOptions extends JobDependencies {
 	/** Reports a worker's progress. Workers are numbered from 1. */
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
 	readonly onStep?: (worker: number, progress: StepProgress) => void;
+	/** Called when a test begins to wait for disk space for its proof. */
+	readonly onDiskFull?: (exponent: number) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
 	/** Called with the log message that explains why an assignment failed. */
 	readonly onFailure?: (cause: string) => void;
@@ -200,11 +202,12 @@ export class Workers {
 	 * worker at a time. A test that the user has put back in worktodo.txt preempts the most recently started job.
 	 */
 	#jobToPreempt(): RunningJob | undefined {
-		const { workers, folder } = this.#options;
+		const { workers, folder, engine } = this.#options;
 		const { displaced } = this.lines;
 		const next = this.#jobsByWorker.size === workers ? this.#nextLine() : undefined;
 		const jobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
-		if (next?.type === "Cert") return jobs.length === workers ? jobs[0] : undefined;
+		// With cards, the latest job is the one that waits for its turn.
+		if (next?.type === "Cert") return jobs.length === workers ? jobs.at(engine.pipeline ? -1 : 0) : undefined;
 		if (next?.type !== "test" || !displaced.has(next.exponent) || folder.unconfirmed.includes(next)) return undefined;
 
 		return jobs.findLast(
@@ -279,10 +282,11 @@ export class Workers {
 	async #compute<T>(worker: number, request: EngineRequest<T>, stop: AbortSignal): Promise<T> {
 		const onProgress = (progress: FactorProgress): void => this.#options.onProgress(worker, progress);
 		const onStep = (progress: StepProgress): void => this.#options.onStep?.(worker, progress);
+		const onDiskFull = (): void => this.#options.onDiskFull?.(this.#jobsByWorker.get(worker)!.assignment.exponent);
 		for (;;) {
 			while (this.#options.isPaused()) await waitForNextPoll(stop);
 			const pause = this.#nextPause.signal;
-			const computation = request({ signal: AbortSignal.any([stop, pause]), onProgress, onStep });
+			const computation = request({ signal: AbortSignal.any([stop, pause]), onProgress, onStep, onDiskFull });
 			this.#computations.add(computation);
 
 			try {

@@ -21,6 +21,8 @@ export interface TaskOptions extends Omit<EngineOptions, "workers">, Pick<LeaseO
 	readonly protects?: string;
 	/** Skips locking the data folder, for tasks whose save files several processes can share. */
 	readonly needsNoLock?: true;
+	/** Default: createEngine(). */
+	readonly create?: ((options: EngineOptions) => Promise<Engine>) | undefined;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function withEngine<T>(
 	const lost = new AbortController();
 	const lock = options.needsNoLock ? undefined : await lockDataDir(options, (error) => lost.abort(error));
 
-	const engine = await createEngine({ workers: 1, ...options });
+	const engine = await (options.create ?? createEngine)({ workers: 1, ...options });
 	try {
 		const run = (interrupt: AbortSignal): Promise<T> => task(engine, AbortSignal.any([interrupt, lost.signal]));
 		return await untilInterrupted(run, SLOW_SAVE_MESSAGE);

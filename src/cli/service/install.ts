@@ -27,7 +27,7 @@ const NODE_LINKS = ["/opt/homebrew/bin/node", "/usr/local/bin/node"];
  * reports its start. `argumentsFor` gives the command's arguments for a service with that report file.
  */
 export async function installService(service: Service, argumentsFor: (reportFile: string) => string[]): Promise<void> {
-	const { kind, folder, programs = [] } = service;
+	const { kind, folder, hasCards = false } = service;
 	const manager = managerOf(kind);
 	const { definitionFile, reportFile } = manager;
 	const [workingFolder, script] = [process.cwd(), realpathSync(process.argv[1]!)];
@@ -44,7 +44,7 @@ export async function installService(service: Service, argumentsFor: (reportFile
 
 	for (const file of [definitionFile, reportFile]) mkdirSync(dirname(file), { recursive: true });
 	rmSync(reportFile, { force: true });
-	const variables = neededVariables(process.env, { hasCards: programs.length > 0 });
+	const variables = neededVariables(process.env, { hasCards });
 	storeVariables(variablesFileOf(reportFile), variables);
 	const names = Object.keys(variables).join(", ");
 	if (names !== "") print(`Copied these variables to ${variablesFileOf(reportFile)}: ${names}.`);

@@ -15,7 +15,7 @@ import type { Run, Service } from "./types.ts";
 import { neededVariables, restoreVariables, variablesFileOf } from "./variables.ts";
 
 export async function runAsService(service: Service, reportFile: string, run: Run): Promise<void> {
-	const { kind, folder, nodeFolder, programs = [], nice } = service;
+	const { kind, folder, nodeFolder, programs = [], hasCards = false, nice } = service;
 	const earlier = readReport(reportFile);
 	if (earlier?.state === "left") {
 		const state =
@@ -26,7 +26,6 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	if (process.platform === "win32" && !isWatched()) return restartAfterCrashes(process.argv.slice(1));
 
 	restoreVariables(variablesFileOf(reportFile));
-	const hasCards = programs.length > 0;
 	const variables = Object.keys(neededVariables(process.env, { hasCards }));
 	// Keep the previous run's data fingerprint only if the data folder is the same. An edited --config file may name a
 	// different one.
@@ -51,7 +50,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	try {
 		const missing = findMissingData(kind, starting);
 		if (missing !== undefined) throw new CommandError(`${missing}: ${MISSING_DATA_REMEDY}`);
-		if (mark === undefined && hasCards) await checkCards(programs);
+		if (mark === undefined && programs.length > 0) await checkCards(programs);
 		await run((state) => {
 			if (state === "running") mark = markOf(nodeFolder);
 			if (state === "running" && nice === LOWEST_PRIORITY) lowerPriority(kind);

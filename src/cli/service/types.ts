@@ -12,6 +12,8 @@ export interface Service {
 	readonly folder?: string;
 	/** Where a node keeps its key. */
 	readonly nodeFolder?: string;
+	/** Whether it has --gpu or --program, and so needs the variables of the cards' drivers. */
+	readonly hasCards?: boolean;
 	/** The values of --program. */
 	readonly programs?: readonly string[];
 	/** The absolute paths of the files that are needed to read the options, such as the --config file. */

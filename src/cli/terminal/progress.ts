@@ -95,6 +95,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 			`${label}${isConfirmation ? "," : ""} ${percent(iteration, iterations)}`,
 			...times,
 			`${msPerIteration >= 100 ? msPerIteration.toFixed(0) : msPerIteration.toPrecision(3)} ms each`,
+			...(progress.card === undefined ? [] : [`on ${progress.card}`]),
 			`iteration ${iteration} of ${iterations}`,
 			plural(errors, "error"),
 			...(transformLength > 0 ? [`round-off ${roundOff.toFixed(3)}`, `length ${transformLength}`] : []),

@@ -34,6 +34,15 @@ export const WORK_METRICS: readonly [
 		perWorker(({ secondsToGo }) => secondsToGo),
 		"worker",
 	],
+	[
+		"card_iteration_seconds",
+		"Seconds per squaring of each busy graphics card.",
+		({ workers }) =>
+			Object.fromEntries(
+				workers.flatMap(({ card, msPerIteration = 0 }) => (card ? [[card, msPerIteration / 1_000]] : [])),
+			),
+		"card",
+	],
 	["build_info", "1, with the program's version as a label.", (status) => ({ [status.program.version]: 1 }), "version"],
 ];
 
@@ -43,7 +52,8 @@ export function writeMetrics(file: string | null, status: WorkStatus, folder: st
 }
 
 function metricsText(status: WorkStatus, folder: string): string {
-	const folderLabel = `folder="${folder.replaceAll(/[\\"]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+	const escaped = (text: string): string => text.replaceAll(/[\\"]/g, "\\$&").replaceAll("\n", "\\n");
+	const folderLabel = `folder="${escaped(folder)}"`;
 
 	const lines = WORK_METRICS.flatMap(([shortName, help, read, label]) => {
 		const name = `gimps_work_${shortName}`;
@@ -51,7 +61,7 @@ function metricsText(status: WorkStatus, folder: string): string {
 		const samples =
 			typeof value === "number"
 				? [`${name}{${folderLabel}} ${value}`]
-				: Object.entries(value).map(([key, each]) => `${name}{${folderLabel},${label}="${key}"} ${each}`);
+				: Object.entries(value).map(([key, each]) => `${name}{${folderLabel},${label}="${escaped(key)}"} ${each}`);
 		return [`# HELP ${name} ${help}`, `# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}`, ...samples];
 	});
 

@@ -1,6 +1,6 @@
 // The options of `gimps-node work`, and the parsers that only they need.
 import { CORES_OPTION } from "../../options/cores.ts";
-import { SHARED_OPTIONS } from "../../options/options.ts";
+import { GPU_LIST_OPTION, SHARED_OPTIONS } from "../../options/options.ts";
 import { PAUSE_OPTIONS } from "../../options/pauses.ts";
 import { flagOption, optionGroup } from "../../options/reading.ts";
 import { exponent, nodeName, path, shellCommand, workerCount } from "../../options/values.ts";
@@ -12,10 +12,11 @@ export const WORK_OPTIONS = {
 		dir: { help: "folder containing worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
 		cores: CORES_OPTION,
 		workers: {
-			help: "number of concurrent assignments; all: one per logical core",
+			help: "number of concurrent assignments on the processor; all: one per logical core; 0: only cards test",
 			fallback: "1",
-			read: workerCount(1),
+			read: workerCount(0),
 		},
+		gpu: GPU_LIST_OPTION,
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,

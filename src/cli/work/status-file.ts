@@ -48,7 +48,7 @@ interface StatusFileOptions {
 	readonly waitingForDisk?: () => readonly number[];
 	readonly held?: () => Held | undefined;
 	/** Returns the warnings to show in addition to `failures`. */
-	readonly warnings: () => Warnings<"hung" | "deleted_line" | "primenet" | "old_lock">;
+	readonly warnings: () => Warnings<"hung" | "card" | "deleted_line" | "primenet" | "old_lock">;
 	readonly notes?: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
@@ -155,6 +155,8 @@ function statusOf(options: StatusFileOptions, running: boolean, writeFailures: r
 type ShownProgress = Readonly<Record<string, unknown>> & {
 	readonly exponent?: number;
 	readonly kind?: string;
+	readonly card?: string;
+	readonly msPerIteration?: number;
 	readonly percent?: number;
 	readonly secondsToGo?: number;
 };

@@ -1,6 +1,7 @@
 // Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which
 // assignment of worktodo.txt the worker is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go,
 // line 2 of 4, all done in 4 min 25 s".
+import { sum } from "../../common/sum.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
@@ -19,7 +20,12 @@ const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
 
-export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
+export function workProgress({
+	workers,
+	cards = 0,
+	stream,
+	now,
+}: { readonly workers: number; readonly cards?: number } & ProgressOptions) {
 	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines
 	// with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
@@ -52,6 +58,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	function estimateSecondsToGo(): number | undefined {
 		const { running, waiting, isUnread } = queue();
 		if (isUnread) return undefined;
+		if (cards > 0) return secondsOnCards({ running, waiting });
 
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
@@ -65,6 +72,18 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 		}
 
 		const seconds = Math.max(...busySeconds);
+		return Number.isFinite(seconds) ? seconds : undefined;
+	}
+
+	/** The cards do nearly everything, and in the end take over the processor's tests. */
+	function secondsOnCards({ running, waiting }: Pick<QueueState, "running" | "waiting">): number | undefined {
+		const secondsOf = (line: Assignment): number => totalSeconds(line, testSeconds(line.exponent));
+		const ofRunning = Array.from(running, ([worker, { assignment }]) => {
+			const { kind, iteration = 0, iterations = 1 } = squaringsByWorker.get(worker) ?? {};
+			return secondsOf(assignment) * (kind === "LL" || kind === "PRP" ? 1 - iteration / iterations : 1);
+		});
+
+		const seconds = sum([...ofRunning, ...Array.from(waiting, secondsOf)]) / cards;
 		return Number.isFinite(seconds) ? seconds : undefined;
 	}
 

@@ -22,6 +22,7 @@ import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
 import { markSentByPrime95 } from "../../gimps/upload-state.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
+import type { PipelineEngine } from "../../pipeline/pipeline.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { slurmJob } from "../../platform/slurm.ts";
@@ -33,6 +34,7 @@ import { runOrInstall, withServiceOption } from "../service/service.ts";
 import type { OnState } from "../service/types.ts";
 import { withEngine } from "../computing/with-engine.ts";
 import { type Credit, creditFor } from "./credit.ts";
+import { chooseCards } from "./cards.ts";
 import { withCores } from "./cores.ts";
 import { answerLeave, finishLeaving, LEAVING_NOTE, requireAllSent, resumeLeaving } from "./leaving.ts";
 import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
@@ -50,12 +52,7 @@ interface Problems {
 	/** The latest engine message about a failed save since the current pause began. */
 	unsaved: string | undefined;
 	readonly failures: Failures;
-	/** The exponents of the tests that need disk space, to start, to go on or to write their proof. */
-	readonly waitingForDisk: Set<number>;
 }
-
-/** The engine's message when a test has no space for its proof. */
-const PROOF_WAITS_FOR_DISK = /^M(\d+): .*disk is full.*\bwait/;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
@@ -65,6 +62,7 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 		["$0 work", "run the assignments in ./worktodo.txt; Ctrl-C saves, and running it again resumes"],
 		["$0 work --user NAME --primenet", "fetch work from the GIMPS server and upload the results"],
 		["$0 work --cores all", "use the whole machine"],
+		["$0 work --gpu --workers 0", "test on the graphics cards"],
 		["$0 work --dir ~/gimps --workers 4 --exit-when-done", "run four assignments at a time, then exit"],
 		["$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"],
 	],
@@ -74,12 +72,15 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 			throw new UsageError("--primenet needs --user: pass your mersenne.org username, or ANONYMOUS");
 		}
 
+		const hasCards = given.gpu.length > 0;
+		if (given.workers === 0 && !hasCards) throw new UsageError("--workers 0 needs --gpu: pass both, or neither");
+
 		if (argv.service && given["give-back"] !== null) {
 			throw new UsageError("--give-back is a one-time action and cannot be combined with --service");
 		}
 
 		const { dir: folder, nice } = given;
-		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice } as const;
+		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice, hasCards } as const;
 		return runOrInstall(service, argv, (onState) => startWork(given, onState));
 	},
 });
@@ -89,18 +90,16 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	ignoreOutputErrors();
 
 	const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
-	const progress = workProgress({ workers: config.workers, stream: process.stderr });
+	const { count: cards, lines, createEngine } = await chooseCards(config);
+	const progress = workProgress({ workers: lines, cards, stream: process.stderr });
 	const credit = creditFor(config, progress.log);
 	const { workers, threads, nice, throttle, memory } = config;
 	const settings = { workers, threads, nice, throttle, ...(memory === null ? {} : { memoryMib: memory }) };
-	const problems: Problems = { unsaved: undefined, failures: new Map(), waitingForDisk: new Set() };
+	const problems: Problems = { unsaved: undefined, failures: new Map() };
 	const onLog: OnWarning = (line, kind) => {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;
 		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
 		if (kind === "process-died") problems.failures.set("A computation", { at: performance.now(), cause: line });
-
-		const waiting = PROOF_WAITS_FOR_DISK.exec(line);
-		if (waiting !== null) problems.waitingForDisk.add(Number(waiting[1]));
 		progress.log(line);
 	};
 
@@ -115,9 +114,10 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 			keepsTrying: !config["exit-when-done"],
 			onLog,
 			onStarved: progress.log,
+			create: createEngine && ((options) => createEngine(options, progress.log)),
 			timerScale: config.timerScale,
 		},
-		(engine, signal) => work(config, credit, progress, engine, problems, signal, onState),
+		(engine, signal) => work({ ...config, lines }, credit, progress, engine, problems, signal, onState),
 	);
 
 	progress.clearAll();
@@ -135,10 +135,10 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
  * signal's reason if interrupted.
  */
 async function work(
-	config: WorkConfig,
+	config: WorkConfig & { readonly lines: number },
 	credit: Credit,
 	progress: WorkProgress,
-	engine: Engine,
+	engine: PipelineEngine,
 	problems: Problems,
 	signal: AbortSignal,
 	onState: OnState,
@@ -147,7 +147,10 @@ async function work(
 	const { log } = progress;
 	const dataDir = join(dir, DATA_DIR);
 	let resultCount = 0;
-	const { waitingForDisk } = problems;
+	/** The exponents of the tests that need disk space, to start, to go on or to write their proof. */
+	const waitingForDisk = new Set<number>();
+	const { pipeline } = engine;
+	const testers = config.workers + (pipeline?.cardCount ?? 0);
 
 	// 1. Open the folder.
 	const folder = new WorkFolder({
@@ -161,7 +164,7 @@ async function work(
 	// 2. Create the workers, and the session with GIMPS's server if it is needed. Their callbacks use `pauses` and
 	//    `writeStatus`, which exist by the time they start in step 4.
 	const workers: Workers = new Workers({
-		workers: config.workers,
+		workers: config.lines,
 		exitWhenDone,
 		credit,
 		engine,
@@ -171,11 +174,13 @@ async function work(
 				log(`M${test.exponent}: ${reason}`);
 			};
 			const patience = { signal: stop, onWait };
-			return proofFor(test, config, { folder, log, patience }).finally(() => waitingForDisk.delete(test.exponent));
+			return proofFor(test, { ...config, workers: testers }, { folder, log, patience }).finally(() =>
+				waitingForDisk.delete(test.exponent),
+			);
 		},
 		needsProofs: config["proof-power"] !== 0 && config["proof-disk"] !== 0,
 		checkRequirements: async (exponent) => {
-			const shortage = await describeShortage(exponent, { dataDir, workers: config.workers });
+			const shortage = await describeShortage(exponent, { dataDir, workers: testers });
 			if (shortage !== undefined) log(shortage);
 		},
 		folder,
@@ -192,6 +197,7 @@ async function work(
 			waitingForDisk.delete(step.exponent);
 			progress.show(worker, step);
 		},
+		onDiskFull: (exponent) => waitingForDisk.add(exponent),
 		onFailure: (cause) => problems.failures.set("An assignment", { at: performance.now(), cause }),
 		onIdle: () => client?.requestWork(),
 		whyNot: (certificate) => client?.whyNot(certificate),
@@ -210,7 +216,13 @@ async function work(
 	resumeLeaving(workers, dataDir, log);
 	const needsServer = config.primenet || giveBackExponent !== null;
 	const client = needsServer
-		? await openSession(config, credit, problems, { folder, workers, engine, signal, log })
+		? await openSession({ ...config, workers: config.lines }, credit, problems, {
+				folder,
+				workers,
+				engine,
+				signal,
+				log,
+			})
 		: undefined;
 	progress.track(
 		() => workers.queue,
@@ -218,7 +230,7 @@ async function work(
 	);
 
 	// 3. Start watching for reasons to pause, and writing the status file.
-	const ownLoad = (): number => workers.queue.running.size * threads;
+	const ownLoad = (): number => Math.min(workers.queue.running.size, testers) * threads;
 	const onPause = async (): Promise<string | undefined> => {
 		problems.unsaved = undefined;
 		await workers.pause();
@@ -240,6 +252,7 @@ async function work(
 				return refuse("gimps-node work only supports pause, resume and leave");
 			}
 
+			if (command === "resume") pipeline?.dispatcher.resume();
 			const obeying = pauses.obey(command, request.forMs);
 			writeStatus(true);
 			const outcome = await obeying;
@@ -257,7 +270,7 @@ async function work(
 		files,
 		writeMetrics: (status) => writeMetrics(config.metrics, { ...status, setAside: workers.lines.setAside }, dir),
 		timing: scaleTiming(STATUS_TIMING, config.timerScale),
-		workers: config.workers,
+		workers: config.lines,
 		progress,
 		pauses,
 		resultCount: () => resultCount,
@@ -267,6 +280,7 @@ async function work(
 		setAside: () => workers.lines.blocked,
 		warnings: () => ({
 			hung: engine.hangs?.() ?? [],
+			card: pipeline?.dispatcher.warnings() ?? [],
 			deleted_line: workers.warnings,
 			primenet: client?.warnings ?? [],
 			old_lock: oldLockWarnings(resolve(dir)),

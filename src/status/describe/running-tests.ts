@@ -48,9 +48,11 @@ export function formatShare(share: number): string {
 }
 
 /** Returns the current stage and its progress, as in "PRP 12.34 %". */
-export function describeStage({ stage, step, stage_done, program = "" }: ShownTest): string {
+export function describeStage({ stage, step, stage_done, program = "", ms_per_iteration: ms }: ShownTest): string {
 	if (step === "waiting") return step;
-	return `${step ?? stage} ${formatShare(stage_done)}${program === "" ? "" : ` on ${program}`}`;
+
+	const speed = ms > 0 && step == null ? ` at ${Number(ms.toPrecision(3))} ms per squaring` : "";
+	return `${step ?? stage} ${formatShare(stage_done)}${program === "" ? "" : ` on ${program}${speed}`}`;
 }
 
 /** Whether the test's remaining time is reliable enough to show. */

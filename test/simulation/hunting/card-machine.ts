@@ -1,17 +1,17 @@
-// A machine with graphics cards, in virtual time. The real search asks the real dispatcher for its
+// A machine with external programs on graphics cards, in virtual time. The real search asks the real dispatcher for its
 // tests, and P-1 has the bounds and the cost that the engine would choose. Only the computing is
 // simulated: all compute processes share the machine's cores equally.
 import { setImmediate as settlePromises } from "node:timers/promises";
-import { Dispatcher, type Steps, type Worker } from "../../../src/daemon/compute/cards/dispatcher.ts";
-import { CardError } from "../../../src/daemon/compute/cards/program-error.ts";
 import {
 	EngineError,
 	type FactoredResult,
 	type FactoringDepth,
+	GpuError,
 	type ResidueResult,
 	type TestResult,
 } from "../../../src/engine/engine.ts";
 import { bestBounds, costInSquarings } from "../../../src/engine/factoring/p-minus-1-bound.ts";
+import { Dispatcher, type Steps, type Worker } from "../../../src/pipeline/dispatcher.ts";
 import { Timer } from "../../../src/simulation/clock.ts";
 import { prpResidueOf } from "../residues.ts";
 import { type Machine, type MachineEngine, type MachineOptions, pretendedFactor } from "./machine.ts";
@@ -29,8 +29,8 @@ interface Card extends Worker {
 }
 
 /** Trial factoring up to q ends after 1 / ln q of the time that a factor saves. */
-const TRIAL_SHARE = 1 / 48;
-const FACTOR_CHANCE = { quick: 0.5, deep: 0.1 };
+export const TRIAL_SHARE = 1 / 48;
+export const FACTOR_CHANCE = { quick: 0.5, deep: 0.1 };
 const CHECK_SHARE = 1.5 * 2 ** -9;
 /** The card is idle while its program starts and compiles its kernels. */
 const START_MS = 60_000;
@@ -65,7 +65,7 @@ export class CardMachine implements MachineEngine {
 		}));
 
 		this.dispatcher = new Dispatcher({
-			programs: this.cards,
+			cards: this.cards,
 			workers,
 			emit: (name) => {
 				this.events.push(name);
@@ -105,7 +105,9 @@ export class CardMachine implements MachineEngine {
 		const steps = this.#stepsOf(exponent, abort.signal);
 		if (isConfirmation) this.events.push("second run");
 
-		const running = isConfirmation ? this.dispatcher.check(steps.runOnProcessor) : this.dispatcher.test(steps);
+		const running = isConfirmation
+			? this.dispatcher.check(() => steps.runOnProcessor(abort.signal))
+			: this.dispatcher.test(steps);
 		running
 			.finally(() => this.#tests.delete(exponent))
 			.then(
@@ -150,6 +152,7 @@ export class CardMachine implements MachineEngine {
 			exponent,
 			signal,
 			state: "new",
+			done: 0,
 			suits: () => true,
 			factor: async (depth, until) => {
 				const hasFactor = random.happens(depth.isTrialOnly ? FACTOR_CHANCE.quick : FACTOR_CHANCE.deep);
@@ -160,7 +163,7 @@ export class CardMachine implements MachineEngine {
 				await this.#sleep(START_MS);
 				const msPerPercent = 10 * card.secondsPerTest(exponent);
 				for (let percent = 1; percent <= 100; percent++) {
-					if (card.isBroken) throw new CardError("no device");
+					if (card.isBroken) throw new GpuError("no device");
 					signal.throwIfAborted();
 					await this.#sleep(msPerPercent);
 					card.busyMs += msPerPercent;
@@ -172,7 +175,7 @@ export class CardMachine implements MachineEngine {
 			},
 			tryOut: async (card) => {
 				await this.#sleep(START_MS);
-				if (card.isBroken) throw new CardError("no device");
+				if (card.isBroken) throw new GpuError("no device");
 			},
 			verify: () => this.#compute(CHECK_SHARE * testMs, signal).then(() => result),
 			runOnProcessor: async () => {

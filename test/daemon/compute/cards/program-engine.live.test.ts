@@ -5,9 +5,10 @@ import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { createProgramEngine } from "../../../../src/daemon/compute/cards/program-engine.ts";
 import { recognise } from "../../../../src/daemon/compute/cards/recognise.ts";
-import type { SearchEngine, SearchOptions } from "../../../../src/daemon/compute/search-engine.ts";
+import type { SearchEngine } from "../../../../src/daemon/compute/search-engine.ts";
 import type { OverallProgress } from "../../../../src/engine/engine.ts";
 import { programFolder } from "../../../../src/engine/proof-space.ts";
+import type { PipelineOptions } from "../../../../src/pipeline/test-steps.ts";
 import { HAS_PROC, isAlive } from "../../../helpers/process-tree.ts";
 import { TestBed } from "../../../helpers/test-bed.ts";
 import { until } from "../../../helpers/until.ts";
@@ -34,19 +35,19 @@ async function start(
 	const programs = recognised.map((program) => ({ ...program, minExponent: 1_000, selfTest: 4_253 }));
 	const events: string[] = [];
 	const engine = await createProgramEngine(
-		{ dataDir, workers, threads: 1, nice: 0, throttle: 100 },
+		{ dataDir, workers, threads: 1, nice: 0, throttle: 100, cards: [] },
 		{
 			programs,
 			timeoutMs,
-			signal,
 			emit: (name) => {
 				events.push(name);
 			},
 		},
 	);
 	engines.push(engine);
+	await engine.programs.selfTest(signal);
 
-	const test = (exponent: number, options: SearchOptions = {}, power = 5) => {
+	const test = (exponent: number, options: PipelineOptions = {}, power = 5) => {
 		const planProof = async () => ({ power, file: join(dataDir, `${exponent}.new`) });
 		return engine.test(exponent, { kind: "PRP", confirm: false, planProof, ...options });
 	};
@@ -99,7 +100,7 @@ it("believes only proofs, and pauses a program after three failures in a row", a
 		standIn.setFault(fault);
 		await expect(test(exponent)).rejects.toThrow(message);
 	}
-	expect(engine.programs!.warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*no proof/)]);
+	expect(engine.pipeline.dispatcher.warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*no proof/)]);
 
 	const byOwnWorker = await test(PRIME);
 	expect(byOwnWorker).toMatchObject({ prime: true, proof: { power: 5 } });
@@ -122,19 +123,19 @@ async function begin(standIn: StandIn, { dataDir, test }: Awaited<ReturnType<typ
 it("keeps a test and its save while the card has no driver, and continues it on resume", async () => {
 	const standIn = install("PrMers");
 	const started = await start([standIn]);
-	const { warnings, resume } = started.engine.programs!;
+	const { dispatcher } = started.engine.pipeline;
 	await begin(standIn, started);
 	standIn.setFault("no device");
 
 	const result = started.test(PRIME);
-	await until("the card is paused", () => warnings().length > 0);
-	expect(warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*No device found/)]);
+	await until("the card is paused", () => dispatcher.warnings().length > 0);
+	expect(dispatcher.warnings()).toEqual([expect.stringMatching(/^PrMers is paused.*No device found/)]);
 
 	standIn.setFault("");
-	expect(resume()).toEqual(["PrMers"]);
+	expect(dispatcher.resume()).toEqual(["PrMers"]);
 	expect(await result).toMatchObject({ prime: true });
 	expect(standIn.events.at(-1)).toBe(`resumed ${PRIME}`);
-	expect(warnings()).toEqual([]);
+	expect(dispatcher.warnings()).toEqual([]);
 });
 
 it("begins a test again if its save fails on a working card", async () => {
@@ -168,7 +169,7 @@ it("takes the iterations that are repeated after a failed check for progress", a
 	standIn.setFault("failed check");
 
 	// These take longer than the timeout.
-	const onProgress: SearchOptions["onProgress"] = ({ iteration }) => {
+	const onProgress: PipelineOptions["onProgress"] = ({ iteration }) => {
 		if (iteration > 110 && iteration < PRIME / 4) void again.engine.close();
 	};
 	await expect(again.test(PRIME, { onProgress })).rejects.toThrow("abort");
@@ -182,7 +183,7 @@ it("reads PRPLL's progress once, and stops it with a file that does not stop its
 
 	const stop = new AbortController();
 	const iterations: number[] = [];
-	const onProgress: SearchOptions["onProgress"] = ({ iteration }) => {
+	const onProgress: PipelineOptions["onProgress"] = ({ iteration }) => {
 		if (iterations.push(iteration) === 3) stop.abort();
 	};
 	await expect(test(PRIME, { onProgress, signal: stop.signal })).rejects.toThrow("abort");

@@ -1,14 +1,9 @@
 // The failures of an external program. The type of an error says what is at fault, as far as the node has observed, and
-// so decides what is tried next (back-off.ts).
-import { EngineError } from "../../../engine/engine.ts";
+// so decides what is tried next (back-off.ts). A program that can run no test at all fails with GpuError.
+import { EngineError } from "../engine/engine.ts";
 
 /** The external program works, but produced no result for this particular test, so the test fails. */
 export class ProgramError extends EngineError {}
-
-/**
- * The program cannot run any test now, for example because its driver is missing or the disk is full. The test waits.
- */
-export class CardError extends ProgramError {}
 
 /** A program has ended without a usable proof. */
 export class RunError extends ProgramError {

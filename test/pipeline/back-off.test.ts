@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { BackOff } from "../../../../src/daemon/compute/cards/back-off.ts";
+import { BackOff } from "../../src/pipeline/back-off.ts";
 
 it("a failing card is tried after seconds, twice a minute for most of an hour, and then more rarely", () => {
 	const backOff = new BackOff();

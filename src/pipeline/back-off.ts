@@ -1,9 +1,9 @@
-// Exponential back-off after an external program (--program) fails. A "card" is the GPU that the program uses.
+// Exponential back-off after a card or its external program fails.
 // - A failing card pauses. Retries are cheap and frequent, so work resumes soon after a missing driver has loaded.
 // - A failing test waits, and the card runs other tests.
 // - If the other tests fail as well, or there are none, the card pauses.
-import { dropOldest } from "../../../common/drop-oldest.ts";
-import { DAY_MS } from "../../../search/limits.ts";
+import { dropOldest } from "../common/drop-oldest.ts";
+import { DAY_MS } from "../search/limits.ts";
 
 const FIRST_WAIT_MS = 2_000;
 /** The maximum retry delay for a failing GPU: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
@@ -20,7 +20,7 @@ export interface Wait {
 	readonly ms: number;
 }
 
-/** Tracks one external program's failures, and computes the retry delays for its GPU and for each test. */
+/** Tracks one card's failures, and computes the retry delays for the card and for each test. */
 export class BackOff {
 	#outage: { readonly since: number; failures: number } | undefined;
 	/** The exponent of each test that has failed since the program's last verified result. */
