@@ -25,6 +25,7 @@ job=${SLURM_ARRAY_JOB_ID}_$index
 # Copy the arguments. A --program with {card} in it is repeated for each allotted card.
 arguments=()
 programs=0
+cards=0
 workers=$GIMPS_NODE_WORKERS
 chooses_cores=$GIMPS_NODE_CORES$GIMPS_NODE_WORKERS$GIMPS_NODE_THREADS
 while (($#)); do
@@ -39,6 +40,11 @@ while (($#)); do
 		shift 2 || refuse "--program needs a value"
 		;;
 	*)
+		# Slurm hides the other jobs' cards, but in a job without any it may hide none.
+		if [[ $1 =~ ^--gpu(=|$) && $1 != --gpu=false ]]; then
+			cards=${SLURM_GPUS_ON_NODE:-0}
+			((cards > 0)) || refuse "this job has no card for --gpu: give sbatch --gpus-per-node"
+		fi
 		[[ ! $1 =~ ^--(cores|workers|threads)(=|$) ]] || chooses_cores=yes
 		[[ $1 != --workers ]] || workers=$2
 		[[ $1 != --workers=* ]] || workers=${1#*=}
@@ -48,7 +54,8 @@ while (($#)); do
 	esac
 done
 
-# In a job, "all" means the allotted cores. Each program needs one for factoring and for checks.
+# In a job, "all" means the allotted cores. Each card or program needs one for factoring and for checks.
+((programs += cards))
 if [[ ! $chooses_cores ]]; then
 	spare=$((SLURM_CPUS_ON_NODE - programs))
 	if ((programs == 0)); then
@@ -65,7 +72,7 @@ export GIMPS_NODE_EXIT_WHEN_DONE=true
 if [[ ${arguments[0]} == join ]]; then
 	export GIMPS_NODE_JOB=$index
 	# Jobs that start after the end of the range learn of it from the always-on member.
-	if [[ $workers == 0 && $programs == 0 && ! $GIMPS_NODE_PROGRAM ]]; then
+	if [[ $workers == 0 && $programs == 0 && ! $GIMPS_NODE_PROGRAM$GIMPS_NODE_GPU ]]; then
 		GIMPS_NODE_EXIT_WHEN_DONE=false
 		note "this is the always-on member: it stays after the range, until you run scancel $job"
 	fi

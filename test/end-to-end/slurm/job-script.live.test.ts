@@ -270,6 +270,8 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 	test.for([
 		[["join", "a b.txt"], {}, "join|a b.txt|--cores|all"],
 		[["work", "--threads=4"], {}, "work|--threads=4"],
+		[["work", "--gpu"], { SLURM_GPUS_ON_NODE: "2", SLURM_CPUS_ON_NODE: "6" }, "work|--gpu|--cores|4"],
+		[["join", "c", "--gpu"], { SLURM_GPUS_ON_NODE: "1" }, "join|c|--gpu|--workers|0"],
 		[["join", "c", "--program", "prpll"], {}, "join|c|--program|prpll|--workers|0"],
 		[
 			["join", "c", "--program=prpll -device {card}"],
@@ -288,6 +290,7 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 		[[], {}, "give a command"],
 		[["join", "c"], { SLURM_ARRAY_TASK_ID: "" }, "submit it with sbatch"],
 		[["join", "c", "--program", "prpll -device {card}"], {}, "no card"],
+		[["work", "--gpu"], {}, "no card"],
 	] as const)("refuses %j with %j", async ([args, variables, reason], { bed }) => {
 		const { submit } = openCluster(bed);
 		const job = submit(args, variables);
