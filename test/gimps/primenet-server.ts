@@ -75,6 +75,8 @@ export interface FakeServer {
 	 * au (unreserve).
 	 */
 	readonly calls: readonly Record<string, string>[];
+	/** The bodies of posts that were meant for somebody else. */
+	readonly strayPosts: readonly string[];
 	/** The largest number of assignments that were handed out and still open at the same time. */
 	readonly mostHeld: number;
 	/** The exponents of the accepted results. */
@@ -103,6 +105,7 @@ export async function startFakeServer({
 	proofFault = () => undefined,
 }: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
+	const strayPosts: string[] = [];
 	const proofs = new Map<string, Buffer>();
 	const results = new Set<string>();
 	const exponents = new Set<number>();
@@ -177,6 +180,7 @@ export async function startFakeServer({
 		}
 
 		if (url.pathname !== "/v5server/") {
+			if (request.method === "POST") strayPosts.push(body.toString());
 			response.writeHead(404).end();
 			return;
 		}
@@ -221,6 +225,7 @@ export async function startFakeServer({
 	return {
 		url: `http://127.0.0.1:${port}/`,
 		calls,
+		strayPosts,
 		exponents,
 		proofs,
 		get mostHeld() {

@@ -256,6 +256,37 @@ describe("an upload", { ...skipIf(!hasPython, "python3 is not installed"), timeo
 		},
 	);
 
+	describe.each(REAL_CLIENTS)("with the real %s", (real) => {
+		it("records the refusals that AutoPrimeNet would repeat forever", async () => {
+			const hunter = await Hunter.create(template, real);
+			hunter.onRequest = (request, _, exponent) =>
+				request === "result" ? [7, 44, 46][FACTORED.indexOf(exponent)] : undefined;
+
+			expect(await hunter.run()).toEqual({
+				code: 1,
+				stderr: expect.stringMatching(/the server rejected 3 results\n$/),
+			});
+			expect(hunter.requests.filter((each) => each === "result")).toHaveLength(6);
+			expect((await hunter.run()).code).toBe(0);
+			expect(
+				readFileSync(hunter.path("out/reported.txt"), "utf8")
+					.match(/(?<=rejected: PrimeNet error )\d+/g)!
+					.toSorted(),
+			).toEqual(["44", "46", "7"]);
+		});
+
+		it("tells nobody but GIMPS of a new prime", async () => {
+			const hunter = await Hunter.create(template, real);
+			await hunter.run("results --export out --user anna");
+			const program = { name: "gimps-node", version: "" };
+			const line = { status: "P", exponent: 160_000_103, worktype: "PRP-3", res64: "0000000000000001", program };
+			writeFileSync(hunter.path("out/results.json.txt"), `${JSON.stringify(line)}\n`);
+
+			await hunter.run(`${UPLOAD}00`);
+			expect([hunter.server.exponents, hunter.server.strayPosts]).toEqual([new Set([160_000_103]), []]);
+		});
+	});
+
 	it("that never delivers a result fails each time, although the server refuses its proof", async () => {
 		const hunter = await Hunter.create(template);
 		hunter.onRequest = (request, _, exponent) => (request === "result" && exponent === 9_721 ? "lost" : undefined);
