@@ -85,6 +85,7 @@ test.each<[string, () => Promise<Uint8Array>, string]>([
 	["compressed with Deflate64", () => withMethod(9, WORK), "Deflate64; extract it"],
 	["only a link", link, "it is a link"],
 	["too many folders", () => zipOf(numbered(7_000, "/a".repeat(15)), false), "limit of 100000 entries"],
+	["too many texts", () => zipOf(numbered(20_001, ".txt"), false), "limit of 20000 files"],
 	["nested too deeply", () => nested(4), "limit of 4 nested"],
 ])("an archive that is %s costs only its own row, which names the cause", { tags: "long" }, async (_, make, cause) => {
 	const download = await zipOf({ "ann.py": CODE, "bob.zip": await make(), "cy.zip": await nested(3) });
