@@ -6,6 +6,7 @@ import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { begunExponents, savedShares } from "../engine/saved-work.ts";
 import { recordsOf } from "../search/batch.ts";
 import { mayBeLong } from "../status/describe/running-tests.ts";
+import { DatabaseReader } from "../storage/reader.ts";
 import { StorageError } from "../storage/types.ts";
 
 export interface Folder extends Occupant {
@@ -45,7 +46,7 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
 	const long = begunExponents(path).filter((exponent) => mayBeLong({ exponent }));
 	const tests = new Map(long.map((exponent) => [exponent, shares.get(exponent) ?? 0]));
 	if (!isRunning(occupant) && tests.size > 0) {
-		for (const exponent of await endedAmong(tests, path)) tests.delete(exponent);
+		for (const exponent of endedAmong(tests, path)) tests.delete(exponent);
 	}
 
 	return { ...occupant, tests };
@@ -55,8 +56,7 @@ export async function withSavedTests(occupant: Occupant): Promise<Folder> {
  * The tests that a restart would not resume, because they were dropped or nothing remains after their last iteration.
  * Only the database knows, because the files of a prime are kept both before and after its confirmation.
  */
-async function endedAmong(tests: Folder["tests"], folder: string): Promise<number[]> {
-	const { DatabaseReader } = await import("../storage/reader.ts");
+function endedAmong(tests: Folder["tests"], folder: string): number[] {
 	try {
 		using reader = new DatabaseReader(folder);
 		const { agenda, primes } = reader.values();

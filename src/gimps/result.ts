@@ -32,6 +32,9 @@ export interface GimpsResultOptions {
 	readonly aid?: string | undefined;
 }
 
+/** For a stored result, which another version may have computed. AutoPrimeNet needs a `version`, if only "". */
+type RecordOptions = GimpsResultOptions & { readonly version?: string };
+
 /**
  * A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined
  * fields are left out of the JSON.
@@ -176,7 +179,7 @@ export function isComputedByOthers(record: ResultRecord): boolean {
 /** Formats a result from a node's database as a GIMPS result line. `details` adds fields that the database lacks. */
 export function gimpsRecordResult(
 	record: ResultRecord,
-	options: GimpsResultOptions,
+	options: RecordOptions,
 	details: RunDetails & Pick<KnownTest, "proof"> = {},
 ): GimpsResult {
 	const { exponent } = record;
@@ -220,11 +223,11 @@ function boundFields({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: n
  * GIMPS's programs.
  */
 function commonFields(
-	{ time = new Date(), user, computer, aid }: GimpsResultOptions = {},
+	{ time = new Date(), user, computer, aid, version = VERSION }: RecordOptions = {},
 	details: GimpsResult = {},
 ): GimpsResult {
 	const timestamp = time.toISOString().slice(0, 19).replace("T", " ");
-	return { program: { name: "gimps-node", version: VERSION }, timestamp, ...details, user, computer, aid };
+	return { program: { name: "gimps-node", version }, timestamp, ...details, user, computer, aid };
 }
 
 /** The known factors that were divided out of the tested number. Empty unless the line is about a cofactor. */

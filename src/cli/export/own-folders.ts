@@ -8,9 +8,8 @@ import { attempt } from "../../common/attempt.ts";
 import { memberNames } from "../../common/member-names.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import type { Occupant } from "../../control/occupants.ts";
-import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
+import { publishedNameIn } from "../../gimps/authors.ts";
 import { readPublicKey } from "../../storage/identity.ts";
-import { DatabaseReader } from "../../storage/reader.ts";
 import { COPY_FILE } from "../../storage/private-network.ts";
 
 export interface NodeFolders {
@@ -85,9 +84,7 @@ function memberIn({ folder, name: folderName }: Occupant): { label: string; isNa
 	const unreadable = { label: folderName, isNamed: false };
 	return attempt(() => {
 		const key = readPublicKey(folder);
-		using reader = new DatabaseReader(folder);
-		const summaries = Array.from(reader.batches({ key, from: NAME_EXPONENT, to: NAME_EXPONENT }), summarize);
-		const name = summaries.findLast((summary) => summary.name !== undefined)?.name ?? "";
+		const name = publishedNameIn(folder);
 		return { label: memberNames([{ key, name }])(key), isNamed: name !== "" };
 	}, unreadable);
 }
