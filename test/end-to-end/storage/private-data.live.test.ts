@@ -1,5 +1,5 @@
 // What a private network stores stays private by default: from other networks, over HTTP, and from other users.
-import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
@@ -183,4 +183,20 @@ test("a shared project folder keeps its group's access to data, but not to a cla
 	const ports = `--port ${await freePorts()} --base-port ${await freePorts(PORT_OFFSET + 3)}`;
 	await dashboardOf(start(`class --http 0 --visitors off ${ports} --data-dir project/class`));
 	expect(modeOf(cwd, "project/class")).toBe("700");
+});
+
+test("a private folder of 1.12.0 does not start without a key, until its owner deletes what marks it", async () => {
+	const { cwd, port, start, run, node } = await openClub();
+	const folder = join(cwd, "gimps-data", `node-${port}`);
+	cpSync(join(import.meta.dirname, "../../old-data/1.12.0/dan/gimps-data/node-19201"), folder, { recursive: true });
+
+	for (const line of [node, `join club.txt ${node}`]) {
+		expect(await run(line)).toMatchObject({
+			code: 1,
+			stderr: expect.stringMatching(/private network.*contacts\.json/),
+		});
+	}
+
+	rmSync(join(folder, "contacts.json"));
+	await startAndStop(start(node));
 });
