@@ -1,5 +1,5 @@
-// Marker files: files in the data folder that make a user's `pause` or `leave`, or the announcement of a warning,
-// survive a restart. Most are empty.
+// Marker files: files in the data folder that make a user's `pause` or `leave`, or the state of an alert,
+// survive a restart. Many are empty.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -11,7 +11,7 @@ import { formatTime } from "../status/describe/overview-parts.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { describeFileError } from "./channel.ts";
 
-export type Marker = "paused" | "leaving" | `warned-${string}`;
+export type Marker = "paused" | "leaving" | "unsent-primes" | `joined-${string}` | `warned-${string}`;
 
 export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker)) && (marker !== "paused" || Date.now() < pauseEndIn(folder));

@@ -72,6 +72,10 @@ export function memberId(key: string, { advertise, port, given }: NodeConfig): n
 export function adoptFolderOfRandomId({ "data-dir": dataDir, port, id, join: network }: NodeConfig): void {
 	const folder = join(dataDir, `node-${port}`);
 	if (id !== null || network !== null || existsSync(folder)) return;
-	const earlier = nodeFoldersIn(dataDir).find((other) => /node-\d{12}$/.test(other) && !isInUse(other));
+	const earlier = nodeFoldersIn(dataDir).find((other) => hasRandomId(other) && !isInUse(other));
 	if (earlier !== undefined) renameSync(earlier, folder);
+}
+
+export function hasRandomId(folder: string): boolean {
+	return /node-\d{12}$/.test(folder);
 }

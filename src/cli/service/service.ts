@@ -2,7 +2,7 @@
 // options (install.ts). When the system then starts it, it runs as the service (start.ts).
 import { resolve } from "node:path";
 import type { Argv } from "yargs";
-import { environmentName, gatherOptions, type Options, readSecrets, UsageError } from "../../options/reading.ts";
+import { environmentName, gatherOptions, readSecrets, UsageError } from "../../options/reading.ts";
 import { switchOption } from "../command.ts";
 import type { Run, Service } from "./types.ts";
 
@@ -41,7 +41,7 @@ export async function runOrInstall(given: Service, argv: CommandLine, run: Run):
 	}
 
 	const { installService } = await import("./install.ts");
-	const args = [...service.command, ...givenOptions(service.options, argv)];
+	const args = [...service.command, ...givenOptions(service, argv)];
 	return installService(service, (file) => [...args, `--${REPORT_OPTION}=${file}`]);
 }
 
@@ -49,9 +49,10 @@ export async function runOrInstall(given: Service, argv: CommandLine, run: Run):
  * The options to put into the service definition. A service does not inherit the environment, so options from there
  * become arguments. Options from --config do not, so that edits to that file take effect at the next start.
  */
-function givenOptions(options: Options, argv: CommandLine): string[] {
+function givenOptions({ options, omitted = [] }: Service, argv: CommandLine): string[] {
 	return [...gatherOptions(options, argv, process.env)]
 		.filter(([name, { source }]) => source === `--${name}` || source === environmentName(name))
+		.filter(([name]) => !omitted.includes(name))
 		.flatMap(([name, { text }]) => {
 			const repeated = argv[name];
 			return (Array.isArray(repeated) ? repeated : [text]).map((value) => `--${name}=${value}`);

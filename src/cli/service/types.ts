@@ -8,6 +8,8 @@ export interface Service {
 	/** The command's name and its positional arguments. */
 	readonly command: readonly string[];
 	readonly options: Options;
+	/** The options that the command has stored itself, and that the service's definition therefore leaves out. */
+	readonly omitted?: readonly string[];
 	/** The service's data folder. */
 	readonly folder?: string;
 	/** Where a node keeps its key. */

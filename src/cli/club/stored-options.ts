@@ -1,0 +1,115 @@
+// A member's options have one home: join-options.json in the folder of its node. This file finds that folder, adds the
+// command line to what is stored there, and stores the result.
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
+import { hasOtherOwner } from "../../control/host-folder.ts";
+import { hasMarker, setMarker } from "../../control/markers.ts";
+import { findNodes } from "../../control/occupants.ts";
+import { NODE_OPTIONS, type NodeConfig } from "../../options/options.ts";
+import { UsageError } from "../../options/reading.ts";
+import { writeAtomicallySync } from "../../platform/atomic-file.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
+import { makeFolder } from "../../storage/data-folder.ts";
+import { remoteHolder } from "../../storage/folder-lease.ts";
+import { nodeFoldersIn } from "../../storage/idle-folders.ts";
+import { COPY_FILE } from "../../storage/private-network.ts";
+import { hasRandomId } from "./tcp-member.ts";
+
+const OPTIONS_FILE = "join-options.json";
+const STORED_OPTIONS = Object.keys(NODE_OPTIONS).filter((name) => !["data-dir", "forget-peers"].includes(name));
+/** The options that name a node's folder. */
+export const CHOOSING_OPTIONS = ["port", "id", "job"];
+const LOCATING_OPTIONS = [...CHOOSING_OPTIONS, "config"];
+
+/** Options as yargs returns them. */
+type CommandLine = Readonly<Record<string, unknown>>;
+
+export function folderNameOf({ job, id, port }: NodeConfig): string {
+	return `node-${job ?? id ?? port}`;
+}
+
+/** yargs reads --no-OPTION as false, even for an option with a value. Undefined hides the stored value instead. */
+export function markRemovedOptions(argv: Record<string, unknown>): void {
+	for (const [name, option] of Object.entries(NODE_OPTIONS)) {
+		if (argv[name] !== false || "isFlag" in option) continue;
+		if (CHOOSING_OPTIONS.includes(name)) throw new UsageError(`--${name} names the node, so it cannot be removed`);
+		argv[name] = undefined;
+	}
+}
+
+/**
+ * The stored options of the node that is meant, apart from those that the command line replaces. Undefined if the node
+ * is new. A job stores none.
+ */
+export function readStoredOptions(config: NodeConfig, typed: CommandLine): CommandLine | undefined {
+	const folder = typeof config.job === "number" ? undefined : findOwnFolder(config, typed);
+	if (folder === undefined) return undefined;
+
+	const file = join(folder, OPTIONS_FILE);
+	const text = existsSync(file) ? readTextSync(file) : "{}";
+	const stored = attempt(() => fieldsOf(JSON.parse(text)), undefined);
+	if (stored === undefined) throw new UsageError(`${file} is damaged: delete it, and repeat your options`);
+
+	// --cores and its two alternatives exclude each other.
+	const replaced = [...Object.keys(typed), ...(config.given.has("cores") ? ["workers", "threads"] : [])];
+	if (config.given.has("workers") || config.given.has("threads")) replaced.push("cores");
+	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
+	const isFound = basename(folder) === folderNameOf(config) || LOCATING_OPTIONS.some((name) => name in stored);
+	return { ...(!isFound && { port: portOf(folder) }), ...Object.fromEntries(Object.entries(stored).filter(isKept)) };
+}
+
+/**
+ * Another member's folder never counts. It has been renamed, as in node-sophie, or it lacks the marker that `join`
+ * leaves beside each node's folder, where a copy does not take it along.
+ */
+function findOwnFolder(config: NodeConfig, typed: CommandLine): string | undefined {
+	const isJob = (folder: string): boolean => existsSync(join(folder, COPY_FILE));
+	const isOfOtherMachine = (folder: string): boolean =>
+		hasOtherOwner(folder) || (config.lan && remoteHolder(folder) !== undefined);
+	const nodes = findNodes(config).filter(
+		({ number, folder }) => number !== null && !isJob(folder) && !isOfOtherMachine(folder),
+	);
+	const named = nodes.find(({ name }) => name === folderNameOf(config));
+	if ("service-report" in typed || CHOOSING_OPTIONS.some((option) => config.given.has(option))) return named?.folder;
+
+	const marked = nodes.filter(({ name, folder }) => hasMarker(dirname(folder), `joined-${name}`));
+	if (named !== undefined && (marked.length === 0 || marked.includes(named))) return named.folder;
+
+	const inClub = nodes.filter(({ folder }) => !hasRandomId(folder) && existsSync(join(folder, "..", COPY_FILE)));
+	const candidates = marked.length === 0 ? inClub : [...marked, ...(named === undefined ? [] : [named])];
+	if (candidates.length <= 1) return candidates[0]?.folder;
+
+	throw unclearNode(candidates.map(({ folder }) => folder));
+}
+
+/** The port of a node that has stored none. Its folder's name may also be an --id. */
+function portOf(folder: string): string {
+	const digits = basename(folder).slice("node-".length);
+	if (Number(digits) < 1_024 || Number(digits) > 65_535) throw unclearNode([folder]);
+	return digits;
+}
+
+function unclearNode(folders: readonly string[]): UsageError {
+	const names = folders.map((folder) => basename(folder)).join(", ");
+	return new UsageError(`${dirname(folders[0]!)} has ${names}: repeat the --port or --id that you joined with`);
+}
+
+/** Only its owner can read the file, because a command among the options may hold a secret. */
+export function storeOptions(folder: string, argv: CommandLine): void {
+	writeAtomicallySync(join(folder, OPTIONS_FILE), `${JSON.stringify(argv, STORED_OPTIONS)}\n`, { mode: 0o600 });
+	setMarker(dirname(folder), `joined-${basename(folder)}`, true);
+}
+
+/**
+ * Stores the options of a service before it starts, and returns those that its definition can leave out. It keeps them
+ * all if the node may yet get another folder.
+ */
+export function storeForService(folder: string, argv: CommandLine): string[] {
+	if (remoteHolder(folder) !== undefined || nodeFoldersIn(dirname(folder)).some(hasRandomId)) return [];
+
+	makeFolder(folder);
+	storeOptions(folder, argv);
+	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !LOCATING_OPTIONS.includes(name));
+}

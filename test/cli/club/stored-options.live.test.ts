@@ -1,0 +1,86 @@
+// A member's options survive everything that happens to its node, and never come from another member.
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect } from "vitest";
+import { freePorts } from "../../helpers/ports.ts";
+import type { TestBed } from "../../helpers/test-bed.ts";
+import { test } from "../../helpers/test-with-bed.ts";
+
+const OPTIONS = "--name Bob --workers 0 --on-prime true --on-warning false --hours 0-23 --nice 3";
+const KEPT = { name: "Bob", workers: 0, hours: 23, alerts: "--on-prime: exit code 0\n--on-warning: exit code 1\n" };
+
+async function openClub(bed: TestBed) {
+	const [cwd, port] = [bed.folder(), await freePorts(3)];
+	const run = async (line: string) => {
+		const command = bed.run(line.split(" "), { cwd });
+		return { code: (await command.ended).code, stdout: command.stdout, stderr: command.stderr };
+	};
+	/** Runs a node for a moment, and returns the effects of its options. */
+	const start = async (line: string) => {
+		const node = bed.run(line.split(" "), { cwd });
+		const { node_name: name, key } = await node.logged("listening");
+		await node.logged("node started");
+		const [status, alerts] = await Promise.all([run("status --json"), run("test-alerts")]);
+		await node.end("SIGTERM");
+
+		const { search, hunt } = JSON.parse(status.stdout);
+		const { workers, from, to } = search;
+		return { name, key, workers, from, to, hours: hunt.hours_per_day, alerts: alerts.stdout, said: node.stderr };
+	};
+	await run(`invite club.txt --from 20000 --to 30000 --peers 127.0.0.1:${port + 2}`);
+	return { port, run, start, path: (name: string) => join(cwd, "gimps-data", name) };
+}
+
+test("the options survive a restart, a new invitation and a restore, until they are removed", async ({ bed }) => {
+	const { port, run, start, path } = await openClub(bed);
+	const { key, ...first } = await start(`join club.txt --port ${port} --to 25000 ${OPTIONS}`);
+	expect(first).toMatchObject({ ...KEPT, to: 25_000, said: "" });
+
+	// As in a folder of 3.0.0.
+	rmSync(path(`joined-node-${port}`));
+	const said = /^repeating the stored options --port, --name, --on-prime, --on-warning, --hours, [^\n]*\n$/;
+	expect(await start("join")).toMatchObject({ ...KEPT, key, to: 25_000, said: expect.stringMatching(said) });
+
+	await run("invite next.txt --from 30000 --to 40000 --network-key gimps-data/invitation.key");
+	const moved = { ...KEPT, key, from: 30_000, to: 40_000 };
+	expect(await start("join next.txt")).toMatchObject({ ...moved, said: expect.stringContaining("replaces --to") });
+
+	await run("backup BACKUP");
+	rmSync(path(""), { recursive: true });
+	await run("restore BACKUP");
+	expect(await start("join")).toMatchObject(moved);
+
+	const changed = { name: "Ada", workers: 1, hours: 24, alerts: "--on-prime: exit code 0\n--on-warning: not set\n" };
+	await start("join --no-on-warning --no-hours --name Ada --cores 1");
+	expect(await start("join next.txt")).toMatchObject(changed);
+	expect(await run("join --no-port")).toMatchObject({ code: 2, stderr: expect.stringContaining("cannot be removed") });
+});
+
+test("a node without stored options keeps its folder and its name, but takes nothing from others", async ({ bed }) => {
+	const { port, run, start, path } = await openClub(bed);
+	await start(`join club.txt --port ${port + 1} --name Sophie --workers 0 --on-prime true`);
+	const sophie = bed.folder();
+	cpSync(path(`node-${port + 1}`), sophie, { recursive: true });
+	rmSync(path(""), { recursive: true });
+
+	const { key } = await start(`join club.txt --port ${port} --name Bob --workers 0`);
+	const file = path(`node-${port}/join-options.json`);
+	writeFileSync(file, "{");
+	expect((await run("join")).stderr).toContain("join-options.json is damaged");
+
+	// As after an upgrade from 2.0.0.
+	rmSync(file);
+	for (const name of ["node-sophie", `node-${port + 1}`]) cpSync(sophie, path(name), { recursive: true });
+	expect(await start("join club.txt --workers 0")).toMatchObject({
+		key,
+		name: "Bob",
+		alerts: expect.stringContaining("--on-prime: not set"),
+		said: expect.stringContaining("running with the defaults"),
+	});
+	expect(readFileSync(file, "utf8")).not.toContain("Sophie");
+
+	// Without the marker, nothing tells the two numbered folders apart.
+	for (const name of readdirSync(path("")).filter((each) => each.startsWith("joined-"))) rmSync(path(name));
+	expect(await run("join")).toMatchObject({ code: 2, stderr: expect.stringContaining("repeat the --port or --id") });
+	expect(existsSync(path("node-5001"))).toBe(false);
+});
