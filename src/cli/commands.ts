@@ -14,6 +14,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Loaders>> = {
 		results: () => import("./running/results.ts").then((module) => module.resultsCommand),
 		pause: () => import("./running/pause.ts").then((module) => module.pauseCommand),
 		resume: () => import("./running/pause.ts").then((module) => module.resumeCommand),
+		"test-alerts": () => import("./running/test-alerts.ts").then((module) => module.testAlertsCommand),
 		backup: () => import("./backup/commands.ts").then((module) => module.backupCommand),
 		restore: () => import("./backup/commands.ts").then((module) => module.restoreCommand),
 		key: () => import("./running/private-network.ts").then((module) => module.keyCommand),

@@ -18,6 +18,9 @@ export const NODE_WARNING_KINDS = {
 	computation_failed: "A compute process died within the last hour.",
 	save_failed: "A save failed within the last hour.",
 	proof_failed: "A proof could not be stored or checked within the last hour.",
+	range_finished: "The node has peers, and has been idle for a minute because its range is finished.",
+	member_silent: "A member of the club has been silent for a day, without pausing or leaving.",
+	alert_failed: "The command of `--on-prime` or `--on-warning` has failed, and is retried.",
 } as const;
 
 export const WORK_WARNING_KINDS = {
@@ -30,6 +33,7 @@ export const WORK_WARNING_KINDS = {
 	deleted_line: "The line of a running assignment was deleted.",
 	primenet: "The GIMPS server or the account needs attention, or fetching is paused.",
 	old_lock: "Another program has locked a file for a long time.",
+	alert_failed: NODE_WARNING_KINDS.alert_failed,
 	status_unwritable: "The status file cannot be written.",
 } as const;
 

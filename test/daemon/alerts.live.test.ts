@@ -1,61 +1,100 @@
-// When --on-warning runs its command. The clock is simulated, and the command is real.
+// When --on-warning and --on-prime run their commands. The clock is simulated, and the commands are real.
+import type { ChildProcess } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { WarningAlerts } from "../../src/control/alerts.ts";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { Alerts } from "../../src/control/alerts.ts";
 import { Isolation } from "../../src/daemon/peers/isolation.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] }));
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "Date"] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Each step lists the kinds of warnings that last for some minutes, or restarts the node. Returns the command's runs. */
-async function runsAfter(steps: readonly (readonly [number, ...string[]] | "restart")[]): Promise<string[]> {
+const KINDS = [
+	"no_peers",
+	"storage_failing",
+	"hung",
+	"save_failed",
+	"computation_failed",
+	"member_silent",
+	"alert_failed",
+];
+
+/** The kinds of warnings that last for some minutes, a restart, or the exponent of a prime. */
+type Step = readonly [number, ...string[]] | "restart" | number;
+
+/** Returns the minute and the subject of each run of a command that fails the first `failures` times. */
+async function runsAfter(steps: readonly Step[], failures = 0): Promise<string[]> {
 	const folder = temporaryFolder();
 	const file = join(folder, "runs");
+	const command = `echo "$MINUTE $GIMPS_WARNING$GIMPS_EXPONENT" >> ${file}; test $(wc -l < ${file}) -gt ${failures}`;
+	const config = { "on-warning": command, "on-prime": command };
 	let kinds: readonly string[] = [];
-	const all = ["no_peers", "storage_failing", "hung", "save_failed", "computation_failed", "gave_up"];
-	const read = () => ({
-		texts: all.filter((kind) => kinds.includes(kind)).map((kind) => `$(${kind})`),
-		counts: Object.fromEntries(all.map((kind) => [kind, Number(kinds.includes(kind))])),
-	});
+	const read = () => {
+		const present = [...kinds, ...alerts.failures.map(() => "alert_failed")];
+		const byKind = KINDS.map((kind) => present.filter((each) => each === kind).map(() => `$(${kind})`));
+		return {
+			texts: byKind.flat(),
+			counts: Object.fromEntries(KINDS.map((kind, index) => [kind, byKind[index]!.length])),
+		};
+	};
 
-	// The command fails on purpose, which shows when it has ended. The last step makes sure that it runs at least once.
-	let ends = 0;
-	const command = `echo "$GIMPS_WARNING_KIND $GIMPS_WARNING" >> ${file}; exit 1`;
-	const start = () => new WarningAlerts({ command, folder, read, onFailure: () => ends++ });
-	let alerts = start();
+	// The clock stands still until each command has ended.
+	const ends: Promise<unknown>[] = [];
+	const onSpawn = (message: unknown): void =>
+		void ends.push(once((message as { process: ChildProcess }).process, "close"));
+	subscribe("child_process", onSpawn);
+	onTestFinished(() => void unsubscribe("child_process", onSpawn));
+	const startedAt = Date.now();
+	const check = async (): Promise<void> => {
+		await Promise.all(ends.splice(0));
+		await nextTurn();
+		vi.stubEnv("MINUTE", String(Math.floor((Date.now() + 10_000 - startedAt) / 60_000)));
+		vi.advanceTimersByTime(10_000);
+	};
+
+	const create = () => new Alerts({ config, folder, read, onFailure: () => {} });
+	let alerts = create();
 	alerts.start();
-	for (const step of [...steps, [3, "gave_up"] as const]) {
-		if (step === "restart") {
+	vi.stubEnv("MINUTE", "0");
+	onTestFinished(() => void vi.unstubAllEnvs());
+	for (const step of steps) {
+		if (typeof step === "number") {
+			alerts.onPrime(step);
+		} else if (step === "restart") {
 			alerts.stop();
-			(alerts = start()).start();
+			(alerts = create()).start();
 		} else {
 			kinds = step.slice(1) as string[];
-			vi.advanceTimersByTime(60_000 * step[0]);
+			for (let checks = 0; checks < 6 * step[0]; checks++) await check();
 		}
 	}
 	alerts.stop();
 
-	const runs = (): string[] => (existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : []);
-	vi.useRealTimers();
-	await expect.poll(() => runs().includes("gave_up $(gave_up)") && ends === runs().length).toBe(true);
-	return runs().filter((line) => !line.startsWith("gave_up"));
+	await Promise.all(ends);
+	return existsSync(file)
+		? readFileSync(file, "utf8")
+				.replaceAll(/\$\((\w+)\)/g, "$1")
+				.trim()
+				.split("\n")
+		: [];
 }
 
-const HUNG = "hung $(hung)";
-const NO_PEERS = "no_peers $(no_peers)";
-test.for<[string, Parameters<typeof runsAfter>[0], string[]]>([
+const FLAP: Step[] = [[3, "hung"], [3]];
+test.for<[string, Step[], string[], number?]>([
 	["a short warning", [[1, "hung"], [1], [1, "hung"]], []],
 	["a peer's reboot", [[9, "no_peers"]], []],
-	["a lost club", [[600, "no_peers"]], [NO_PEERS]],
+	["a lost club", [[600, "no_peers"]], ["10 no_peers"]],
 	[
 		"a hung worker that is then killed",
 		[
 			[3, "hung", "computation_failed"],
 			[57, "computation_failed"],
 		],
-		[HUNG],
+		["2 hung"],
 	],
 	[
 		"a full disk",
@@ -63,13 +102,42 @@ test.for<[string, Parameters<typeof runsAfter>[0], string[]]>([
 			[20, "storage_failing"],
 			[60, "storage_failing", "save_failed"],
 		],
-		["storage_failing $(storage_failing)"],
+		["2 storage_failing"],
 	],
-	["a warning that clears and returns", [[3, "hung"], [3], [3, "hung"]], [HUNG, HUNG]],
-	["a restart loop", [[3, "hung"], "restart", [20], [3, "hung"], "restart", [20], [3, "hung"]], [HUNG]],
-	["a warning that returns long after a restart", [[3, "hung"], "restart", [61], [3, "hung"]], [HUNG, HUNG]],
-])("%s", async ([, steps, runs]) => {
-	expect(await runsAfter(steps)).toEqual(runs);
+	["a warning that clears and returns", [...FLAP, ...FLAP], ["2 hung", "8 hung"]],
+	["a warning that outlasts a restart", [[3, "hung"], "restart", [1], [90, "hung"]], ["2 hung"]],
+	["a warning that returns after a restart", [[3, "hung"], "restart", [3], [3, "hung"]], ["2 hung", "8 hung"]],
+	[
+		"a flapping warning",
+		Array.from({ length: 25 }, (): Step[] => [...FLAP, "restart"]).flat(),
+		["2 hung", "8 hung", "68 hung", "128 hung"],
+	],
+	[
+		"a second silent member",
+		[
+			[3, "member_silent"],
+			[9, "member_silent", "member_silent"],
+			[9, "member_silent"],
+		],
+		["2 member_silent", "5 member_silent member_silent"],
+	],
+	["a command that fails twice", [[600, "hung"]], ["2 hung", "2 hung", "3 hung"], 2],
+	[
+		"a command that fails before a restart",
+		[[2, "hung"], [0.1, "hung"], "restart", [9, "hung"]],
+		["2 hung", "4 hung"],
+		1,
+	],
+	["a failing command whose warning clears", [[3, "hung"], [600]], ["2 hung", "2 hung"], 99],
+	[
+		"a new prime whose command fails before a restart",
+		[160_000_003, [0.1], "restart", [1], "restart", [9]],
+		["0 160000003", "0 160000003"],
+		1,
+	],
+	["a known prime whose command always fails", [127, [600]], ["0 127", "0 127", "1 127", "3 127", "7 127"], 99],
+])("%s", async ([, steps, runs, failures]) => {
+	expect(await runsAfter(steps, failures)).toEqual(runs);
 });
 
 test.for([

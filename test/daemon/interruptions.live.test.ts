@@ -83,7 +83,7 @@ it(
 					isCompositeHere: () => false,
 					triedElsewhere: () => undefined,
 					onResidue: () => {},
-					onLongTest: () => {},
+					onFinished: () => {},
 					feed,
 					onFailure,
 				}).test(9_689);

@@ -48,7 +48,7 @@ interface StatusFileOptions {
 	readonly waitingForDisk?: () => readonly number[];
 	readonly held?: () => Held | undefined;
 	/** Returns the warnings to show in addition to `failures`. */
-	readonly warnings: () => Warnings<"hung" | "card" | "deleted_line" | "primenet" | "old_lock">;
+	readonly warnings: () => Warnings<"hung" | "card" | "deleted_line" | "primenet" | "old_lock" | "alert_failed">;
 	readonly notes?: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;

@@ -4,7 +4,7 @@
 import { join, resolve } from "node:path";
 import { scaleTiming } from "../../common/scale-timing.ts";
 import { type Config, UsageError } from "../../options/reading.ts";
-import { runOnPrime, WarningAlerts } from "../../control/alerts.ts";
+import { Alerts } from "../../control/alerts.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
 import { createPauses } from "../../control/pauses.ts";
 import { noteJob } from "../../control/slurm-queue.ts";
@@ -209,8 +209,7 @@ async function work(
 			progress.clear(worker);
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
-			if (!reportsMersennePrime(result)) return;
-			runOnPrime(config["on-prime"], Number(result["exponent"]), (reason) => log(`--on-prime failed: ${reason}`));
+			if (reportsMersennePrime(result)) alerts.onPrime(Number(result["exponent"]));
 		},
 	});
 	resumeLeaving(workers, dataDir, log);
@@ -247,6 +246,7 @@ async function work(
 		async (request) => {
 			const { command } = request;
 			if (command === "state") return { lines: [], work: writeStatus(true) };
+			if (command === "test-alerts") return alerts.test();
 			if (command === "leave") return answerLeave(workers, dataDir, !request.undo, pauses.reason);
 			if (command !== "pause" && command !== "resume") {
 				return refuse("gimps-node work only supports pause, resume and leave");
@@ -263,6 +263,16 @@ async function work(
 		},
 		(reason) => log(`cannot respond to pause and resume commands: ${reason}`),
 	);
+	const alerts: Alerts = new Alerts({
+		config,
+		folder: dataDir,
+		read: () => {
+			const { warnings, warningCounts, waitingForDisk: waiting } = writeStatus(true);
+			const ofDisk = waiting.map((exponent) => `M${exponent} needs more disk space to continue.`);
+			return { texts: [...warnings, ...ofDisk], counts: { ...warningCounts, proof_disk_full: ofDisk.length } };
+		},
+		onFailure: (reason, exponent) => log(`--on-${exponent === undefined ? "warning" : "prime"} failed: ${reason}`),
+	});
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
 	const running = (): number[] => Array.from(workers.queue.running.values(), ({ assignment }) => assignment.exponent);
 	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
@@ -284,21 +294,11 @@ async function work(
 			deleted_line: workers.warnings,
 			primenet: client?.warnings ?? [],
 			old_lock: oldLockWarnings(resolve(dir)),
+			alert_failed: alerts.failures,
 		}),
 		notes: () => [...engine.notes(), ...(workers.isLeaving && !workers.hasLeft ? [LEAVING_NOTE] : [])],
 		failures: problems.failures,
 		log,
-	});
-	const alerts = new WarningAlerts({
-		command: config["on-warning"],
-		folder: dataDir,
-		timerScale: config.timerScale,
-		read: () => {
-			const { warnings, warningCounts, waitingForDisk: waiting } = writeStatus(true);
-			const ofDisk = waiting.map((exponent) => `M${exponent} needs more disk space to continue.`);
-			return { texts: [...warnings, ...ofDisk], counts: { ...warningCounts, proof_disk_full: ofDisk.length } };
-		},
-		onFailure: (reason) => log(`--on-warning failed: ${reason}`),
 	});
 	alerts.start();
 

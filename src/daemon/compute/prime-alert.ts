@@ -1,12 +1,11 @@
 // Alerts a node's owner to a prime: by a warning if the prime is new, and by running --on-prime. Only what this node
 // has computed or verified counts, never the claim of a peer.
-import { runOnPrime } from "../../control/alerts.ts";
 import { isKnownMersenne } from "../../search/exponents.ts";
 import type { EventBus, EventName } from "../logging/events.ts";
 
 const PRIME_EVENTS: ReadonlySet<EventName> = new Set(["prime-proved", "prime-found", "prime-confirmed"]);
 
-export function alertOnPrimes(events: EventBus, command: string | null): void {
+export function alertOnPrimes(events: EventBus, runOnPrime: (exponent: number) => void): void {
 	const alerted = new Set<number>();
 	events.subscribe((name, fields) => {
 		if (!PRIME_EVENTS.has(name)) return;
@@ -17,6 +16,6 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 
 		alerted.add(exponent);
 		if (isNew) events.emit("new-prime", { exponent, hint: "see docs/hunting/results.md for what to do next" });
-		runOnPrime(command, exponent, (reason) => events.emit("on-prime-failed", { exponent, reason }));
+		runOnPrime(exponent);
 	});
 }

@@ -1,4 +1,5 @@
 // The parts of a running node from which its state is collected.
+import type { Alerts } from "../../control/alerts.ts";
 import type { Core } from "../../search/core/core.ts";
 import type { Input, Output } from "../../search/core/events.ts";
 import type { Peer } from "../../peer/peer.ts";
@@ -21,6 +22,7 @@ export interface Sources {
 	readonly computation: Computation;
 	readonly membership: Membership;
 	readonly ownResults: OwnResults;
+	readonly alerts: Alerts;
 	readonly pauseReason: () => string | null;
 	readonly exitWaitsFor: () => string | null;
 }

@@ -71,7 +71,7 @@ test("only an unknown prime is called new, and only once", () => {
 	events.subscribe((name, fields) => {
 		if (name === "new-prime") alerts.push(fields);
 	});
-	alertOnPrimes(events, null);
+	alertOnPrimes(events, () => {});
 	for (const exponent of [9_689, 160_000_003, 160_000_003]) events.emit("prime-proved", { exponent });
 	expect(alerts).toMatchObject([{ exponent: 160_000_003 }]);
 });

@@ -1,7 +1,7 @@
 // The warnings of `status` and the page, each provoked by its real cause in a real node. Others are
 // tested where their causes are: a full disk (end-to-end/storage), the DHT (end-to-end/internet),
 // programs (end-to-end/search), and imported lists (cli/control).
-import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
@@ -56,7 +56,7 @@ function replaceWithFile(folder: string): void {
 }
 
 /** Starts a node whose clocks, also the monotonic one, can be set forward. */
-async function nodeWithClock(args: readonly string[]) {
+async function nodeWithClock(args: readonly string[], variables = {}) {
 	const file = join(bed.folder(), "clock");
 	let minutes = 0;
 	const advance = (more: number): void => {
@@ -66,7 +66,7 @@ async function nodeWithClock(args: readonly string[]) {
 
 	advance(0);
 	const env = { LD_PRELOAD: FAKETIME!, FAKETIME_TIMESTAMP_FILE: file, FAKETIME_NO_CACHE: "1" };
-	return { node: await bed.node(args, { env }), advance };
+	return { node: await bed.node(args, { env: { ...env, ...variables } }), advance };
 }
 
 it("gives the latest cause for having no peer, while it has none", async () => {
@@ -199,4 +199,33 @@ it("says that a test gets no processor time, but not during a pause", async ({ s
 	} finally {
 		signalAll(computing, "SIGCONT");
 	}
+});
+
+it("alerts once to its finished range and to a dead member, although the command fails twice", async ({ skip }) => {
+	skip(FAKETIME === undefined, "needs libfaketime");
+	const folder = bed.folder();
+	const runsOf = (kind: string): number =>
+		existsSync(join(folder, kind)) ? readFileSync(join(folder, kind)).length : 0;
+	const hook = `cd ${folder}; echo >> $GIMPS_WARNING_KIND; test $(wc -l < $GIMPS_WARNING_KIND) -gt 2`;
+	const club = [...keyArgs(1), "--from", "9700", "--to", "9750"];
+	const { node, advance } = await nodeWithClock([...club, "--workers", "1", "--on-warning", hook], {
+		GIMPS_TEST_TIMER_SCALE: "0.02",
+	});
+	await node.logged("range settled");
+	advance(5);
+	expect(await warningsOf(node)).toBe("");
+
+	const member = (name: string) => bed.node([...club, "--peers", String(node.port), "--name", name]);
+	const [sophie] = await Promise.all([member("Sophie"), member("Bob")]);
+	await node.logged("member named", { member: "Sophie" });
+	await node.logged("on warning failed");
+	await until("the alert is sent", () => runsOf("range_finished") === 3);
+	await untilWarns(node, /^This machine is idle[^\n]*$/);
+
+	await sophie.end("SIGKILL");
+	await until("Sophie is gone", async () => (await node.state()).links.length === 1);
+	advance(25 * 60);
+	await until("the alert is sent", () => runsOf("member_silent") === 3);
+	await untilWarns(node, /^This machine is idle.*\n.*Sophie has been silent for over a day[^\n]*$/);
+	expect([runsOf("range_finished"), runsOf("member_silent"), runsOf("alert_failed")]).toEqual([3, 3, 0]);
 });

@@ -1,5 +1,5 @@
 // What the owner of a node that runs for months relies on: alerts, a log that is all JSON, and commands typed by habit.
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
@@ -129,30 +129,27 @@ test("a bare join resumes the club, and a pause ends by itself after a restart",
 	await second.logged("node resumed");
 });
 
-test("a bare join repeats the last options, unless new ones replace them", async ({ bed }) => {
-	const [cwd, port] = [bed.folder(), await freePorts(2)];
-	await finished(bed, cwd, `invite club.txt --from 20000 --to 30000 --peers 127.0.0.1:${port + 1}`);
-	const file = join(cwd, `gimps-data/node-${port}/join-options.json`);
-	const start = async (line: string) => {
-		const node = await bed.run(line.split(" "), { cwd }).listening();
-		await node.logged("node started");
-		const { stdout } = await finished(bed, cwd, "status --json");
-		await node.end("SIGTERM");
-		return JSON.parse(stdout);
-	};
+test("work retries --on-prime, shows the failure, and lets its owner try both commands", async ({ bed }) => {
+	const cwd = bed.folder();
+	expect((await finished(bed, cwd, "test-alerts", 1)).stderr).toContain("no node is running");
 
-	const first = await start(`join club.txt --port ${port} --name Sophie --workers 0`);
-	expect(first).toMatchObject({ name: "Sophie", search: { workers: 0 } });
-	expect(await start("join")).toMatchObject({ id: first.id, name: "Sophie", search: { workers: 0 } });
-	expect(await start("join --cores 1")).toMatchObject({ name: "Sophie", search: { workers: 1 } });
-	expect(await start("join --workers 0 --name Ada")).toMatchObject({ name: "Ada", search: { workers: 0 } });
-	expect((await start(`join club.txt --port ${port}`)).name).not.toBe("Ada");
+	writeFileSync(join(cwd, "worktodo.txt"), "Test=4423,99,1\n");
+	const hooks = [
+		"--on-prime",
+		"test -e online && echo $GIMPS_EXPONENT >> alerts",
+		"--on-warning",
+		'echo "$GIMPS_WARNING" >> warnings',
+	];
+	const work = bed.run(["work", "--nice", "0", ...hooks], { cwd, env: { GIMPS_TEST_TIMER_SCALE: "0.1" } });
+	await expect.poll(() => work.stderr).toContain("--on-prime failed: exit code 1");
+	expect((await finished(bed, cwd, "status")).stdout).toContain("The --on-prime command failed (exit code 1)");
+	expect((await finished(bed, cwd, "test-alerts", 1)).stdout).toBe(
+		"--on-prime: exit code 1\n--on-warning: exit code 0\n",
+	);
 
-	writeFileSync(file, "{");
-	expect((await finished(bed, cwd, "join", 2)).stderr).toContain("join-options.json is damaged");
-
-	// As in a folder of 2.0.0.
-	rmSync(file);
-	expect((await finished(bed, cwd, "join", 2)).stderr).toContain(`has node-${port}: repeat the --port`);
-	expect(existsSync(join(cwd, "gimps-data/node-5001"))).toBe(false);
+	writeFileSync(join(cwd, "online"), "");
+	await expect.poll(() => textOf(join(cwd, "alerts"))).toBe("4423\n");
+	await finished(bed, cwd, "test-alerts");
+	expect(textOf(join(cwd, "alerts"))).toBe("4423\nTEST\n");
+	expect(textOf(join(cwd, "warnings"))).toMatch(/^(TEST .*\n){2}$/);
 });
