@@ -6,7 +6,7 @@ import type { ResultLine } from "./arithmetic.ts";
 import { checkForwarding, checkNewcomer, checkPlainPeers, checkTieOfNodes } from "./gossip.ts";
 import { checkQuickHealing, checkRedialAfterRestart } from "./healing.ts";
 import { shell } from "./machine.ts";
-import { checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
+import { checkAlerts, checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
 import type { SeedOptions } from "./run-seed.ts";
 import { liveThrough, planEvents } from "./schedule.ts";
 import { checkDeparture, checkSilence } from "./silence.ts";
@@ -67,6 +67,7 @@ for (const step of steps) {
 	if (site.faults.length === 0) await step().catch((error: Error) => site.fault(String(error.stack)));
 }
 checkWarnings(site);
+if (checksTimes === true) checkAlerts(site);
 if (site.faults.length > 0) {
 	for (const node of site.nodes) {
 		writeFileSync(join(node.home, "state.json"), JSON.stringify((await node.state()) ?? null));

@@ -105,14 +105,16 @@ export class Site {
 	}
 
 	argumentsOf({ role, name, number, port, httpPort, disk, dataDir, hours }: Machine): string[] {
-		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
+		const onWarning = `--on-warning printenv$IFS"GIMPS_WARNING">>${this.top}/alerts`;
+		const ofWork = `work --dir ${disk} --nice 0 --proof-power 2 --status status.json ${onWarning}`;
+		if (role === "work") return ofWork.split(" ");
 
 		const words = [
 			this.isClub
 				? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0 --http-no-password`
 				: `--port ${port}`,
 			`--from ${this.from} --to ${this.to} --nice 0`,
-			`--data-dir ${dataDir} --http ${httpPort} --log-format json`,
+			`--data-dir ${dataDir} --http ${httpPort} --log-format json ${onWarning}`,
 		];
 		const isChain = this.mode === "chain";
 		const peers: typeof PLAIN_PEERS = isChain ? CHAIN_PEERS : PLAIN_PEERS;
@@ -120,9 +122,12 @@ export class Site {
 
 		words.push(isChain ? "--links 0" : "--generate-every 1");
 		if (this.mode === "star") words.push("--links 0");
+		// `join` repeats the options of its last start.
 		if (hours !== undefined) words.push(`--hours ${hours}`);
+		else if (this.isClub) words.push("--no-hours");
 		if (role === "relay") words.push("--workers 0");
 		else if (this.isThrottled && !isChain) words.push(`--throttle ${this.hasLongTests ? 1 : 3}`);
+		else if (this.isClub) words.push("--no-throttle");
 		return words.join(" ").split(" ");
 	}
 

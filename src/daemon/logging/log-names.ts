@@ -46,8 +46,8 @@ export class LogNames {
 const LABELLED_FIELDS = [...NODE_ID_FIELDS, "forwarder", "sent_to", "peers"];
 
 /** The labels for the ids and the key in a log line. A label that only repeats its id or key is omitted. */
-export function labelFields({ labels, nodeId }: EventBus, fields: object): Record<string, string | string[]> {
-	if (labels === undefined) return {};
+export function labelFields({ labels, nodeId, nodeName }: EventBus, fields: object): Record<string, string | string[]> {
+	if (labels === undefined) return nodeName === null ? {} : { node_name: nodeName };
 
 	const values = fields as Readonly<Record<string, unknown>>;
 	const added: Record<string, string | string[]> = nodeId > MAX_READABLE_ID ? { node_label: labels.ofId(nodeId) } : {};

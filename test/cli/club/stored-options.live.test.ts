@@ -19,6 +19,7 @@ async function openClub(bed: TestBed) {
 	const start = async (line: string) => {
 		const node = bed.run(line.split(" "), { cwd });
 		const { node_name: name, key } = await node.logged("listening");
+		expect(node.stdout.split("\n")[0]).toContain(`"node_name":"${String(name)}"`);
 		await node.logged("node started");
 		const [status, alerts] = await Promise.all([run("status --json"), run("test-alerts")]);
 		await node.end("SIGTERM");

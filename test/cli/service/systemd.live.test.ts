@@ -98,6 +98,23 @@ test("an ordinary user follows the club's guide, hunts after a boot, and stays a
 	expect(commands.filter((command) => !/--network-key|--take-over/.test(command))).toEqual([]);
 });
 
+test("a member's service takes its options from the node's folder, also with the next invitation", async () => {
+	const invite = "gimps-node invite --peers 127.0.0.1:5009";
+	const hook = `--on-prime 'echo "$GIMPS_EXPONENT \${INVOCATION_ID:+in the service}" >alert'`;
+	await outputOf(
+		"member",
+		`${invite} club.txt --from 20000; gimps-node join club.txt --port 5003 --workers 0 ${hook} --service`,
+	);
+	await outputOf("member", `${invite} next.txt --from 30000 --network-key gimps-data/invitation.key`);
+
+	const installed = await outputOf("member", "gimps-node join next.txt --on-warning true --service");
+	expect(installed).toContain("repeating the stored options --port, --on-prime, --workers");
+	expect(installed).not.toContain("GIMPS_EXPONENT");
+	expect(await outputOf("member", "gimps-node test-alerts; cat alert; ls -d gimps-data/node-*")).toBe(
+		"--on-prime: exit code 0\n--on-warning: exit code 0\nTEST in the service\ngimps-data/node-5003\n",
+	);
+});
+
 test("the command reports a service that fails or cannot start at boot", async () => {
 	await outputOf("root", "systemctl mask --now polkit; gimps-node --workers 0 --service");
 	const failed = await outputOf("member", "gimps-node --workers 0 --service", 1);
