@@ -10,13 +10,12 @@ export type Edit = readonly [file: string, before: string, after: string];
 
 const SCALED_DOWN: readonly Edit[] = [
 	["sequence/gerbicz.ts", "MAX_UNCHECKED_SQUARINGS = 1_000_000", "MAX_UNCHECKED_SQUARINGS = 200"],
-	["sequence/gerbicz.ts", "CHECK_STEP_BITS = 2e8", "CHECK_STEP_BITS = 4e4"],
-	["sequence/sequence-run.ts", "FIRST_STEP_BITS = 2e7", "FIRST_STEP_BITS = 1e5"],
-	["sequence/sequence-run.ts", "Math.min(4 * previous,", "Math.min(100,"],
+	["sequence/gerbicz.ts", "MIN_CHECK_INTERVAL_MS = 300_000", "MIN_CHECK_INTERVAL_MS = 0"],
+	["host/steps.ts", "FIRST_STEP_BITS = 2e7", "FIRST_STEP_BITS = 4e4"],
+	["host/steps.ts", "Math.min(4 * previous,", "Math.min(100,"],
 	["sequence/lucas-lehmer.ts", "const INTERVAL_FACTOR = 200", "const INTERVAL_FACTOR = 20"],
 	["sequence/lucas-lehmer.ts", "LAST_INTERVAL_FACTOR = 50", "LAST_INTERVAL_FACTOR = 5"],
 	["factoring/stage-two.ts", "CHECK_INTERVAL = 25_000", "CHECK_INTERVAL = 100"],
-	["proof/verify-proof.ts", "STEP_BITS = 5e8", "STEP_BITS = 1e5"],
 	["saves/save-timer.ts", "MAX_SAVE_SHARE = 0.01", "MAX_SAVE_SHARE = 1"],
 	["proof/fermat-verdict.ts", "MAX_ROOT_PRIME = 2 ** 20", "MAX_ROOT_PRIME = 2 ** 10"],
 	["proof/prover.ts", "FIRST_RETRY_MS = 1_000", "FIRST_RETRY_MS = 1"],

@@ -55,11 +55,13 @@ describe("an engine with a card", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 			({ kind: "PRP", factorFirst: false, proof: { power: 7, file: join(folder, "proof") } }) as const;
 		const reference = await (await start({ dataDir: referenceDir })).test(COMPOSITE, request(referenceDir));
 
-		const saving = { dataDir, saveEverySeconds: 0, saveBytesPerDay: Infinity };
-		await runUpTo(5_500, { ...saving, gpu: 0 }, request(dataDir), true);
-		expect(await runUpTo(20_000, saving, request(dataDir), true)).toBeGreaterThan(5_000);
-		expect(await runUpTo(0, { dataDir, gpu: 0 }, request(dataDir))).toBeGreaterThan(15_000);
-		await runUpTo(COMPOSITE - 9_000, { dataDir }, request(dataDir));
+		// After a kill, the test resumes from its stored residues, which are 4,844 iterations apart.
+		const [onCard, onProcessor] = [{ dataDir, gpu: 0 }, { dataDir }];
+		await runUpTo(5_500, onCard, request(dataDir), true);
+		expect(await runUpTo(11_000, onProcessor, request(dataDir), true)).toBeGreaterThan(4_800);
+		const resumedAt = await runUpTo(0, onCard, request(dataDir));
+		expect(resumedAt).toBeGreaterThan(9_600);
+		expect(await runUpTo(COMPOSITE - 9_000, onProcessor, request(dataDir))).toBeGreaterThan(resumedAt);
 
 		const log: string[] = [];
 		const engine = await start({ dataDir, gpu: 0, onLog: (line) => log.push(line) });
