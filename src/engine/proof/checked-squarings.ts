@@ -3,6 +3,7 @@
 import type { TestProgress } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import type { SaveStore } from "../saves/saves.ts";
+import { openPrpSave } from "../sequence/open-prp-save.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
 import { restartAfterDamage } from "../sequence/restart.ts";
 import { type FinishedRun, runSequence, type WorkContext } from "../sequence/sequence-run.ts";
@@ -31,7 +32,7 @@ export function squareChecked(
 	context: WorkContext,
 ): Promise<FinishedRun> {
 	return restartAfterDamage(exponent, context, async () => {
-		const saved = await store?.read({ exponent, kind: "PRP", iterations });
+		const saved = await openPrpSave(store, { exponent, iterations }, context);
 		const options = { iterations, start: await start(), resume: saved?.state };
 		const squarer = await context.squarers.fastest(exponent, { iterations, pause: pauseUnlessAborted(context.signal) });
 		const onProgress = (progress: TestProgress): void => context.onProgress({ ...progress, kind });

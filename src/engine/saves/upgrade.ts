@@ -1,5 +1,5 @@
 // Converts the old formats of saves, residues and factoring notes when they are read, so that the rest of the engine
-// knows one format. Two conversions need squarings, and so run later: sequence/gerbicz-old-saves.ts and
+// knows one format. Two conversions need squarings, and so run later: sequence/open-prp-save.ts and
 // factoring/stage-one-old-saves.ts.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -161,7 +161,7 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		...IN_SAVE,
 		target: /^file .* of version 1.1.0/,
 		message: /check failed at/,
-		removal: ["sequence/gerbicz.ts", "if (power !== undefined)", "if (false)"],
+		removal: ["sequence/open-prp-save.ts", "canCompare && equalBytes > quotient.length / 2", "false"],
 	},
 	"old-counters": {
 		...IN_SAVE,
@@ -175,7 +175,7 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		from: /after GerbiczSequence.\$keepFinal/,
 		target: /^file .* of version 1.1.0/,
 		message: /the final residue in its save is wrong/,
-		removal: ["sequence/gerbicz-old-saves.ts", "Buffer.compare(squarer.readBytes(), current.residue) === 0", "true"],
+		removal: ["sequence/open-prp-save.ts", "Buffer.compare(squarer.readBytes(), current.residue) !== 0", "false"],
 	},
 	"proof-verified": {
 		...IN_STORED_RESIDUE,

@@ -2,8 +2,15 @@ import { describe, expect, it } from "vitest";
 import { decodePrime95Save, exponentOfPrime95 } from "../../../src/engine/saves/prime95-save.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { InvalidSaveError } from "../../../src/engine/saves/save-file.ts";
+import { verifyOldSave } from "../../../src/engine/sequence/open-prp-save.ts";
+import { bigIntSquarers } from "../squaring/bigint-source.ts";
 import { run } from "../sequence/run-sequence.ts";
 import { BLOCK, END, prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./prime95-file.ts";
+
+function verify(file: Buffer, onWarning = (line: string): void => expect.unreachable(line)) {
+	const signal = new AbortController().signal;
+	return verifyOldSave(decodePrime95Save(file), { squarers: bigIntSquarers, signal, onWarning });
+}
 
 describe("an unfinished test of Prime95", () => {
 	it("resumes at the right iteration, although Prime95 counts Lucas-Lehmer from 2", () => {
@@ -58,14 +65,27 @@ describe("an unfinished test of Prime95", () => {
 			iterations: P,
 			shift: 0,
 			squarer: new BigIntSquarer(P),
-			resume: state,
+			resume: (await verify(file)).state,
 		});
 		expect(history.errors).toBe(0);
+		expect((await verify(file)).state.current).toMatchObject(point(iteration));
 		expect(residue).toBe(9n);
 	});
 
+	it.each([
+		["current residue", [x(134) ^ 4n, x(START), productUpTo(4)]],
+		["verified residue", [x(134), x(START) ^ 4n, productUpTo(4)]],
+		["product", [x(134), x(START), productUpTo(4) ^ 4n]],
+	])("goes back to the right verified residue if a bit of its %s had flipped", async (_, residues) => {
+		const log: string[] = [];
+		const { state, history } = await verify(prpSave(23, 134, 134, residues), (line) => log.push(line));
+
+		expect(state.current).toMatchObject({ iteration: START, residue: residueOf(x(START)) });
+		expect([history.errors, log]).toEqual([1, [expect.stringContaining("check failed at iteration 134")]]);
+	});
+
 	it("ends if it was saved in a check after its last squaring", async () => {
-		const { state } = decodePrime95Save(prpSave(27, P - 1, P, [x(P), 5n, 5n], P));
+		const { state } = await verify(prpSave(27, P - 1, P, [x(P), 5n, 5n], P));
 		const squarer = new BigIntSquarer(P);
 		const signal = AbortSignal.timeout(200_000);
 		const { residue } = await run({
