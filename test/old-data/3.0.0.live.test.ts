@@ -8,10 +8,11 @@ import { freePorts } from "../helpers/ports.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { OldFolder, parseResults } from "./old-folder.ts";
 
+const IDS = { rita: 17_200, dan: 17_201 };
 const PROOFS = [9_689, 9_697, 9_719, 9_721, 9_749];
 
 async function startMember(old: OldFolder, member: string, options = ""): Promise<DaemonProcess> {
-	const ports = `--port ${await freePorts()} --http 0 --forget-peers`;
+	const ports = `--id ${IDS[member]} --port ${await freePorts()} --http 0 --forget-peers`;
 	const node = old.start(`join --data-dir ${member}/gimps-data ${ports} ${options}`.trim());
 	await node.logged("node started");
 	return node;
