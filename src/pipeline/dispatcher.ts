@@ -119,8 +119,8 @@ interface Test<Card extends Worker> {
 	readonly steps: Steps<Card>;
 	readonly since: number;
 	/**
-	 * How far the search for a factor has got. An idle card waits for the "quick" phase to end, but
-	 * interrupts the "deep" phase.
+	 * How far the search for a factor has got. An idle card waits for the "quick" phase to end, but interrupts the "deep"
+	 * phase.
 	 */
 	factoring: "quick" | "deep" | "done";
 	/** Aborted when the test gets its place, and when it must save and leave that place. */
@@ -308,19 +308,16 @@ export class Dispatcher<Card extends Worker> {
 		this.#dispatch();
 	}
 
-	/**
-	 * Assigns the waiting tests, first to idle cards. The processor's workers get those that the cards do
-	 * not need.
-	 */
+	/** Assigns the waiting tests, first to idle cards. The processor's workers get those that the cards do not need. */
 	#dispatch(): void {
 		for (const slot of this.#working) {
 			if (slot.running === null) this.#startNextOn(slot);
 		}
 
-		// After a restart, the processor continues the least advanced tests before it begins any.
+		// The processor continues the least advanced tests before it begins any. It leaves a confirmation to the cards.
 		const waiting = [...this.#waiting].toReversed();
-		const saved = waiting.filter((test) => test.steps.state === "saved" && this.#hasCard(test)).toSorted(byProgress);
-		const spare = saved.toReversed().filter((test) => this.#overtakenBy(test) === undefined);
+		const saved = waiting.filter(({ steps }) => steps.state === "saved").toSorted(byProgress);
+		const spare = saved.toReversed().filter((test) => test.steps.done < 1 && this.#overtakenBy(test) === undefined);
 		for (const test of [...spare, ...waiting.filter(({ steps }) => steps.state === "new")]) {
 			if (this.#processorTests >= this.#dependencies.workers) break;
 			if (this.#hasCard(test) && !this.#hasSurplus()) continue;
@@ -329,9 +326,15 @@ export class Dispatcher<Card extends Worker> {
 			this.#assign(test, "processor");
 		}
 
+		this.#makeRoomFor(saved);
+	}
+
+	/** Takes a test off a built-in card for one that is further, or off the processor for a card that would idle. */
+	#makeRoomFor(saved: readonly Test<Card>[]): void {
 		// One test moves at a time, since it waits for a place only once it has saved.
 		const running = [...this.#movable, ...this.#slots.flatMap((slot) => slot.running ?? [])];
 		if (running.some(({ displacement }) => displacement.signal.aborted)) return;
+
 		const overtaken = saved.map((test) => this.#overtakenBy(test)).find((test) => test !== undefined);
 		(overtaken ?? this.#wantedFromProcessor())?.displacement.abort();
 	}

@@ -73,18 +73,17 @@ it("the card takes over the processor's test only when no other is left", async 
 	expect(places()).toEqual([17, undefined]);
 });
 
-it("a failing card keeps its test, and leaves new ones to the processor", async () => {
+it("a failing card holds up no worker of the processor, and gets its test back", async () => {
 	const { dispatcher, add, endOnCard, places } = start(1);
 	await add(11, 0.5);
 	expect(dispatcher.warnings()).toEqual([]);
 
 	await endOnCard(new GpuError("it has vanished"));
-	await add(13);
-	expect(places()).toEqual([undefined, 13]);
+	expect(places()).toEqual([undefined, 11]);
 	expect(dispatcher.warnings()).toEqual([expect.stringMatching(/^card is paused.*vanished/)]);
 
 	dispatcher.resume();
 	await settle();
-	expect(places()).toEqual([11, 13]);
+	expect(places()).toEqual([11, undefined]);
 	expect(dispatcher.warnings()).toEqual([]);
 });

@@ -463,7 +463,8 @@ describe("the command work", () => {
 		[["--hours", "22"], "hours, days or both"],
 		[["--hours", "25-3"], "hours, days or both"],
 		[["--pause-when-busy", "much"], "from 0.1 to 1000"],
-		[["--workers", "0"], "all, or a whole number from 1 to 256"],
+		[["--workers", "0"], "--workers 0 needs --gpu"],
+		[["--gpu", "first"], "a card's number from 0"],
 		[["--user", ""], "must not be empty"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const work = start(args);

@@ -166,3 +166,16 @@ it("a failed self-test of one of a member's programs ends the start with the pro
 	expect((await node.ended).code).toBe(1);
 	expect(node.stderr).toMatch(/^.*failed its self-test.*PRPLL left no proof for M859433.*No device found\n$/);
 });
+
+it("status answers during a self-test, in which the program gets no other test", async () => {
+	const standIn = new StandIn("PrMers", bed.folder());
+	standIn.setFault("slow");
+	const dataDir = bed.folder();
+	await bed.node([...RANGE, "--data-dir", dataDir, "--program", standIn.path]);
+	await standIn.untilLatest("began 9689");
+
+	const status = bed.run(["status", "--data-dir", dataDir]);
+	expect((await status.ended).code).toBe(0);
+	expect(status.stdout).toContain("PrMers is running its self-test.");
+	expect(standIn.events).toEqual(["began 9689"]);
+});

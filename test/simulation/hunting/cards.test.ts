@@ -3,6 +3,7 @@
 import { expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { SEED } from "../../helpers/seed.ts";
+import { simulateClub } from "./card-club.ts";
 import { CardMachine } from "./card-machine.ts";
 import type { Machine } from "./machine.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";
@@ -67,4 +68,14 @@ it("a broken card is paused while the other works, and returns when it is repair
 	await desktop.run(DAY_MS);
 	expect(Math.min(...(await desktop.run(3 * DAY_MS)))).toBeGreaterThan(0.95);
 	expect(desktop.dispatcher.warnings()).toEqual([]);
+});
+
+it("in a club with a built-in card and eight cores, the card is busy and each proof is checked about once", async () => {
+	const figures = await simulateClub({ seed: SEED, days: 12, cards: 1, cores: 8, speedup: 300 });
+
+	expect(figures).toMatchObject({ testedTwice: 0, uncheckedAfterWeek: 0, warnings: [] });
+	expect(figures.proofs).toBeGreaterThan(30);
+	expect(figures.cardBusy).toBeGreaterThan(0.99);
+	expect(figures.coresChecking).toBeLessThan(0.1);
+	expect(figures.checksPerProof).toBeLessThan(1.5);
 });
