@@ -55,7 +55,10 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 			await Promise.all([addSaves(join(dir, "gimps-data"), FIRST), addSaves(join(dir, "gimps-data"), SECOND, "LL")]);
 			writeFileSync(join(dir, "M600053.cert"), Buffer.alloc(Math.ceil(600_053 / 8), 5));
 			const lines = [`PRP=1,2,${FIRST},-1`, `DoubleCheck=${SECOND},60,1`, `Pminus1=1,2,${FACTORED},-1,100,5000`];
-			writeFileSync(join(dir, "worktodo.txt"), [...lines, "Cert=N/A,1,2,600053,-1,100", "PRP=1,2,9697,-1\n"].join("\n"));
+			writeFileSync(
+				join(dir, "worktodo.txt"),
+				[...lines, "Cert=N/A,1,2,600053,-1,100", "PRP=1,2,9697,-1\n"].join("\n"),
+			);
 
 			const { stdout, stderr } = await command(bed, ["work", "--dir", dir, "--exit-when-done", ...options], POCL);
 			const results = stdout
@@ -74,7 +77,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 		expect(onCard.claims).toMatchObject({ [FIRST]: { proof: { power: 6 } }, [FACTORED]: { factors: [FACTOR] } });
 		expect(Object.keys(onCard.claims)).toHaveLength(5);
 		expect(onCard.stderr).toMatch(/^card 0 .* ms per squaring/m);
-		expect(onCard.stderr).toMatch(/P-1 resumes from iteration (\d+) of \1 |M9697 runs on the processor/);
+		expect(onCard.stderr).toMatch(/M9697 runs on the processor/);
 		expect(onCard.stderr).not.toContain("paused");
 	});
 
@@ -85,11 +88,12 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 			addSaves(join(dataDir, `node-${port}`), FIRST),
 			addSaves(join(otherDir, `node-${otherPort}`), SECOND),
 		]);
-		const search = ["--from", `${FIRST}`, "--to", `${SECOND}`, "--prove-above", "0"];
+		const search = ["--from", `${FIRST}`, "--prove-above", "0", "--stale-after", "60"];
+		const [alone, shared] = [FIRST, SECOND].map((end) => ["--to", `${end}`]) as [string[], string[]];
 		const start = (...more: string[]) =>
 			bed.node([...search, "--port", `${port}`, "--data-dir", dataDir, ...more], { env: POCL });
 
-		let node = await start("--gpu", "0");
+		let node = await start(...alone, "--gpu", "0");
 		const untilBeyond = (iteration: number) =>
 			until("the card has advanced", async () => {
 				const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
@@ -99,7 +103,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 		expect(await (await node.fetch("/metrics")).text()).toMatch(/card_iteration_seconds\{.*card="card 0 /);
 
 		killAndWait(descendants(node.pid));
-		await node.logged("engine problem", { kind: "process-died" });
+		await node.logged("engine", { kind: "process-died" });
 		await untilBeyond(first);
 		await command(bed, ["pause", "--data-dir", dataDir]);
 		await command(bed, ["backup", backup, "--data-dir", dataDir]);
@@ -107,14 +111,17 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 
 		rmSync(join(dataDir, `node-${port}`), { recursive: true });
 		await command(bed, ["restore", backup, "--data-dir", dataDir]);
-		node = await start("--workers", "1", "--stale-after", "60");
+		node = await start(...alone, "--workers", "1");
+		await command(bed, ["resume", "--data-dir", dataDir]);
 		const tested = await node.logged("test finished", { exponent: FIRST });
+		const [, squarings] = /^gimps_node_squarings_total\S* (\d+)/m.exec(await (await node.fetch("/metrics")).text())!;
+		expect(Number(squarings), "it has not begun again").toBeLessThan(FIRST / 2);
 		await node.end("SIGTERM");
 
 		const options = ["--workers", "1", "--port", `${otherPort}`, "--data-dir", otherDir];
-		const other = await bed.node([...search, ...options], { env: FAST_TIMERS });
+		const other = await bed.node([...search, ...shared, ...options]);
 		const otherTested = await other.logged("test finished", { exponent: SECOND });
-		node = await start("--gpu", "0", "--peers", `${otherPort}`);
+		node = await start(...shared, "--gpu", "0", "--peers", `${otherPort}`);
 		await other.logged("proof verified", { exponent: FIRST, res64: tested["res64"] });
 		await node.logged("proof verified", { exponent: SECOND, res64: otherTested["res64"] });
 		expect((await node.state()).hunt!.warnings).toEqual([]);
