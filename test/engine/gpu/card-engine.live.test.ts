@@ -79,7 +79,7 @@ describe("an engine with a card", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 		const [onCard, onProcessor] = [await start({ gpu: 0 }), await start()];
 		expect((await onCard.certify(request)).sha3).toBe((await onProcessor.certify(request)).sha3);
 
-		await using engine = await createLibraryEngine({ gpu: 0 });
+		await using engine = await createLibraryEngine({ gpu: 0, dataDir: temporaryFolder() });
 		const search = { method: "P-1", b1: 100, b2: 5_000 } as const;
 		const { factor, transformLength } = await engine.factor(FACTORED, search);
 		expect([factor, transformLength]).toEqual([FACTOR, 36 * 1024]);
