@@ -33,7 +33,8 @@ export function folderNameOf({ job, id, port }: NodeConfig): string {
 /** yargs reads --no-OPTION as false, even for an option with a value. Undefined hides the stored value instead. */
 export function markRemovedOptions(argv: Record<string, unknown>): void {
 	for (const [name, option] of Object.entries(NODE_OPTIONS)) {
-		if (argv[name] !== false || "isFlag" in option) continue;
+		// These take false as a value, which also overrides the environment and the config file.
+		if (argv[name] !== false || "isFlag" in option || name === "gpu") continue;
 		if (CHOOSING_OPTIONS.includes(name)) throw new UsageError(`--${name} names the node, so it cannot be removed`);
 		argv[name] = undefined;
 	}
