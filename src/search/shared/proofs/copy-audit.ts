@@ -61,8 +61,10 @@ export class CopyAudit {
 
 			for (const [hash, dueAt] of unnamed.entries().take(NAMES_PER_TICK)) {
 				if (now < dueAt) break;
-				if (this.#needed.has(hash) && !fetcher.sender.send(now, partner, { hash, at: 0, bytes: "", copy: "kept" }))
-					break;
+
+				const statement = { hash, at: 0, bytes: "", copy: "kept" } as const;
+				if (this.#needed.has(hash) && !fetcher.sender.send(now, partner, statement)) break;
+
 				unnamed.delete(hash);
 			}
 		}
