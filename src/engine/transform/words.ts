@@ -7,15 +7,14 @@
 //
 // For example, with p = 13 the four words have 4, 3, 3 and 3 bits. 2147 is 010 000 110 0011 in binary, so its digits
 // are 3, 6, 0, 2 from the lowest up, and its balanced words are 3, -2, 1, 2.
+//
+// A graphics card waits while these loops run, so they use only integers, and no branch that is hard to predict.
 import { isAllOnes } from "../integers/residue-bytes.ts";
 
 /** Bytes after the residue that may be read together with the last word. Their content does not matter. */
 const SPARE_BYTES = 8;
 /** wordsToBytes() writes its output this many bits at a time. */
-const UNIT_BITS = 16;
-const UNIT_BASE = 2 ** UNIT_BITS;
-/** A table of 2^i, because the operator ** would take longer than the rest of the conversion. */
-const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
+const UNIT_BITS = 32;
 
 /**
  * Splits a residue into `length` balanced (signed) words. The carry out of the last word wraps around to the first. The
@@ -24,7 +23,7 @@ const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
 export function bytesToWords(residue: Uint8Array, exponent: number, length: number): Int32Array {
 	const usedBytes = residue.length;
 	const bytes = withSpareBytes(residue, exponent);
-	const view = new DataView(bytes.buffer, bytes.byteOffset);
+	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 	const words = new Int32Array(length);
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
@@ -34,27 +33,22 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
 	let carry = 0;
 	for (let word = 0; word < length; word++) {
 		// All remaining words are zero.
-		if (carry === 0 && bitIndex >= 8 * usedBytes) break;
+		if (bitIndex >= 8 * usedBytes && carry === 0) break;
 
 		surplus -= remainder;
-		let bits = smallBits;
-		if (surplus < 0) {
-			surplus += length;
-			bits++;
-		}
-
-		const start = bitIndex >> 3;
-		const low = view.getUint32(start, true);
-		const shift = bitIndex & 7;
-		const base = POWERS[bits] as number;
+		const bits = smallBits + (surplus >>> 31);
+		surplus += (surplus >> 31) & length;
 
 		// A word of more than 25 bits may reach into a fifth byte.
-		let digit: number;
-		if (bits + shift <= 32) digit = ((low >>> shift) & (base - 1)) >>> 0;
-		else digit = Math.floor((low + (bytes[start + 4] as number) * 2 ** 32) / (POWERS[shift] as number)) % base;
-		digit += carry;
-		carry = digit >= base / 2 ? 1 : 0;
-		words[word] = digit - carry * base;
+		const start = bitIndex >> 3;
+		const shift = bitIndex & 7;
+		let field = view.getInt32(start, true) >>> shift;
+		if (bits + shift > 32) field |= (bytes[start + 4] as number) << (32 - shift);
+
+		const base = 1 << bits;
+		const digit = (field & (base - 1)) + carry;
+		carry = (digit + (base >> 1)) >> bits;
+		words[word] = digit - (carry << bits);
 		bitIndex += bits;
 	}
 
@@ -81,40 +75,36 @@ function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
  * integers will do.
  */
 export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
-	const units = new Uint16Array(Math.ceil(exponent / UNIT_BITS) + SPARE_BYTES / 2);
+	const lastUnit = Math.floor(exponent / UNIT_BITS);
+	const units = new Uint32Array(lastUnit + 1 + SPARE_BYTES / 4);
 	const length = words.length;
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
+
 	let surplus = 0;
-
-	// An accumulator for bits that were read from `words` but not yet written to `units`. It spans `pendingBits` bit
-	// positions, but because of carries its value may be negative or exceed 2^pendingBits.
-	let pending = 0;
-	let pendingBits = 0;
-	let unitCount = 0;
+	let bitIndex = 0;
+	let carry = 0;
 	for (let word = 0; word < length; word++) {
-		pending += (words[word] as number) * (POWERS[pendingBits] as number);
 		surplus -= remainder;
-		pendingBits += smallBits;
+		const bits = smallBits + (surplus >>> 31);
+		surplus += (surplus >> 31) & length;
 
-		if (surplus < 0) {
-			surplus += length;
-			pendingBits++;
-		}
+		// The word's upper part is added separately, so that no sum overflows.
+		const mask = (1 << bits) - 1;
+		const value = words[word] as number;
+		const sum = (value & mask) + carry;
+		carry = (value >> bits) + (sum >> bits);
 
-		while (pendingBits >= UNIT_BITS) {
-			const rest = Math.floor(pending / UNIT_BASE);
-			units[unitCount] = pending - rest * UNIT_BASE;
-			unitCount++;
-			pending = rest;
-			pendingBits -= UNIT_BITS;
-		}
+		const digit = sum & mask;
+		const unit = bitIndex >> 5;
+		const shift = bitIndex & 31;
+		units[unit]! |= digit << shift;
+		units[unit + 1] = (digit >> 1) >> (31 - shift);
+		bitIndex += bits;
 	}
 
-	const topLimit = POWERS[pendingBits] as number;
-	let carry = Math.floor(pending / topLimit);
-	units[unitCount] = pending - carry * topLimit;
-	while (carry !== 0) carry = wrapCarry(units.subarray(0, unitCount + 1), topLimit, carry);
+	const topLimit = 2 ** (exponent % UNIT_BITS);
+	while (carry !== 0) carry = wrapCarry(units.subarray(0, lastUnit + 1), topLimit, carry);
 
 	const bytes = new Uint8Array(units.buffer, 0, Math.ceil(exponent / 8));
 	return isAllOnes(bytes, exponent) ? bytes.fill(0) : bytes;
@@ -124,11 +114,11 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
  * Adds the carry out of bit p - 1 to bit 0, because 2^p = 1. The last unit must stay below topLimit. Returns the new
  * carry out of it.
  */
-function wrapCarry(units: Uint16Array, topLimit: number, carryIn: number): number {
+function wrapCarry(units: Uint32Array, topLimit: number, carryIn: number): number {
 	let carry = carryIn;
 	const last = units.length - 1;
 	for (let i = 0; i <= last && carry !== 0; i++) {
-		const base = i === last ? topLimit : UNIT_BASE;
+		const base = i === last ? topLimit : 2 ** UNIT_BITS;
 		const sum = (units[i] as number) + carry;
 		carry = Math.floor(sum / base);
 		units[i] = sum - carry * base;

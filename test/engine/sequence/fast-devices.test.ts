@@ -26,7 +26,7 @@ it.each([
 
 	expect(squarings * msPerSquaring).toBe(STEP_MS);
 	expect(Math.max(...steps.map(({ count }) => count))).toBeOneOf([squarings - 1, squarings]);
-	expect(steps.at(-1)!.done).toBe(3_000);
+	expect(steps.at(-1).done).toBe(3_000);
 });
 
 it.for([
@@ -39,8 +39,9 @@ it.for([
 	while (!sequence.finished) {
 		clockMs += ms * sequence.advance(1_000);
 		now();
-		if (sequence.checkDue && (await sequence.check(async () => {})))
+		if (sequence.checkDue && (await sequence.check(async () => {}))) {
 			checks.push(Math.round(sequence.iteration / 1e5) / 10);
+		}
 	}
 	expect(checks).toEqual(expected);
 });

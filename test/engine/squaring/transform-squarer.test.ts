@@ -3,7 +3,6 @@
 // lengths and shapes, and the self-check.
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { largestExponent, supportedLength, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
