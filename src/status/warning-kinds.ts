@@ -18,7 +18,7 @@ export const NODE_WARNING_KINDS = {
 	computation_failed: "A compute process died within the last hour.",
 	save_failed: "A save failed within the last hour.",
 	proof_failed: "A proof could not be stored or checked within the last hour.",
-	range_finished: "The node has peers, and has been idle for a minute because its range is finished.",
+	range_finished: "The node has peers, and has been idle for ten minutes because its range is finished.",
 	member_silent: "A member of the club has been silent for a day, without pausing or leaving.",
 	alert_failed: "The command of `--on-prime` or `--on-warning` has failed, and is retried.",
 } as const;
