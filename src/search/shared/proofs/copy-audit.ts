@@ -30,7 +30,7 @@ export class CopyAudit {
 	}
 
 	onNewPartner(now: number, { link }: Partner): void {
-		this.#unnamed.set(link, new Map(this.#needed.keys().map((hash) => [hash, now + DELAY_MS])));
+		this.#unnamed.set(link, new Map([...this.#needed.keys()].map((hash) => [hash, now + DELAY_MS])));
 	}
 
 	/** Queues the new files, and withdraws the receipts for those that have vanished. */
@@ -40,7 +40,8 @@ export class CopyAudit {
 
 		const before = this.#needed;
 		this.#needed = needed;
-		for (const hash of needed.keys().filter((each) => !before.has(each))) {
+		for (const hash of needed.keys()) {
+			if (before.has(hash)) continue;
 			for (const unnamed of this.#unnamed.values()) unnamed.set(hash, now + DELAY_MS);
 		}
 
@@ -59,7 +60,7 @@ export class CopyAudit {
 			// A leaving node can promise nothing.
 			if (partner === undefined || activity.isLeaving) continue;
 
-			for (const [hash, dueAt] of unnamed.entries().take(NAMES_PER_TICK)) {
+			for (const [hash, dueAt] of [...unnamed].slice(0, NAMES_PER_TICK)) {
 				if (now < dueAt) break;
 
 				const statement = { hash, at: 0, bytes: "", copy: "kept" } as const;
