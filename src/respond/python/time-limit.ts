@@ -24,6 +24,8 @@ export interface TimeLimitDependencies {
 	readonly onBusy?: () => void;
 	/** Reads this thread's CPU time, if the platform supports that. */
 	readonly readUsage?: ReadUsage | undefined;
+	/** The state of a memory limit. Code that exceeds it is stopped like code that runs out of time. */
+	readonly memory?: { readonly isLarge: boolean; isExceeded: boolean };
 }
 
 /** Whether a time limit counts CPU time ("processor") or real time. Without `readUsage`, both count real time. */
@@ -54,6 +56,7 @@ export class TimeLimit {
 	#poll(): number {
 		this.#remainingMs -= this.#elapsedMs();
 		if (!this.isOver) this.#dependencies.onBusy?.();
+		if (!this.isOver && this.#dependencies.memory?.isExceeded === true) this.#remainingMs = 0;
 		if (this.#remainingMs > 0) return 0;
 
 		this.#remainingMs = REPEAT_AFTER_MS;

@@ -40,6 +40,8 @@ export type Failure =
 			readonly type: "hang";
 			readonly call: CallInput | null;
 			readonly line: number | null;
+			/** The error with which the code was stopped, if there was one. */
+			readonly reason?: string;
 			readonly printed: readonly string[];
 			/** The rules that pass without the calls that hang, once they have been checked. */
 			readonly statuses?: Statuses | undefined;
@@ -97,13 +99,13 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 	}
 
 	const { timedOut: call } = program;
-	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };
+	return call === null ? result : { type: "hang", call, ...call.error!, printed: call.printed };
 }
 
 export function loadFailureOf(error: unknown): Failure {
 	const { reason, line } = codeErrorOf(error);
 	if (error instanceof Error && error.name === "InterpreterError") return { type: "page-error", reason };
-	if (isTimeout(error)) return { type: "hang", call: null, line, printed: [] };
+	if (isTimeout(error)) return { type: "hang", call: null, line, reason, printed: [] };
 
 	// Python quotes the character that it cannot read.
 	return { type: "load-error", reason: reason + encodingRemark(reason), line };

@@ -11,9 +11,9 @@ import type { Language } from "../exercise/languages.ts";
 import type { Job } from "./grade-submission.ts";
 import type { ProcessMessage } from "./grading-process.ts";
 import { OUT_OF_MEMORY } from "./limits.ts";
-import { failureReport, notGradedReport, type Report } from "./report.ts";
+import { notGradedReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
-import { GradingError, gradeWith, type Run } from "./supervise.ts";
+import { GradingError, gradeWith, type Run, stoppedRun } from "./supervise.ts";
 import { isV8Flag } from "../../platform/v8-flags.ts";
 
 const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta.url);
@@ -93,14 +93,14 @@ export function permissionFlags(): string[] {
 
 function runIn(child: ChildProcess, job: Job, abandoned?: AbortSignal): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
-	let running: string | undefined;
+	let running: unknown;
 	let isOutOfMemory = false;
 	const onOutput = (text: Buffer): void => {
 		isOutOfMemory ||= FAILED_ALLOCATION.test(String(text));
 	};
 
 	const onMessage = (message: ProcessMessage): void => {
-		if (message.type === "entered") running = message.name;
+		if (message.type === "entered") running = message.call;
 		else if (message.type === "done") resolve(message.run);
 		else if (message.type === "broken") reject(new GradingError(message.reason));
 	};
@@ -111,7 +111,7 @@ function runIn(child: ChildProcess, job: Job, abandoned?: AbortSignal): Promise<
 		if (running === undefined) return onError(new Error(ending));
 		const { file } = job.submission;
 		if (isOutOfMemory) {
-			resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
+			resolve(stoppedRun(file, running, OUT_OF_MEMORY));
 		} else {
 			// Don't blame the submission: the process may have been killed from outside, for example when memory ran low.
 			const report = notGradedReport(file, `The check was cut short: ${ending}.`);

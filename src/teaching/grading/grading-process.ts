@@ -12,8 +12,8 @@ import { MAX_MEMORY_MIB } from "./limits.ts";
 import { GradingError, type Run, supervise, type WorkerListener } from "./supervise.ts";
 
 export type ProcessMessage =
-	/** Lets the parent tell which function was running if this process dies. */
-	| { readonly type: "entered"; readonly name: string }
+	/** Lets the parent tell which call was running if this process dies. */
+	| { readonly type: "entered"; readonly call: unknown }
 	| { readonly type: "done"; readonly run: Run }
 	| { readonly type: "broken"; readonly reason: string };
 
@@ -82,9 +82,9 @@ async function grade(job: Job): Promise<Run> {
 		thread.on("exit", (code) => onCrash(`it exited with code ${code}`));
 	};
 
-	const onEnter = (name: string): void => {
+	const onEnter = (call: unknown): void => {
 		hasEntered = true;
-		send({ type: "entered", name });
+		send({ type: "entered", call });
 	};
 
 	const run = await supervise(job.submission, { start, elapsedMs: startWorkClock(() => process.cpuUsage()), onEnter });

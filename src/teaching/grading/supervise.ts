@@ -49,7 +49,7 @@ export interface Run {
 	 * loading, and null if the code was not stopped.
 	 */
 	readonly stoppedIn: string | null;
-	/** If a call exceeded its time limit, its kind (see kindOfCall()). */
+	/** If a call ran out of time or memory, its kind (see kindOfCall()). */
 	readonly hungKind?: string;
 	/** Whether the worker finished normally, so that its host process or iframe can be reused for the next submission. */
 	readonly isReusable: boolean;
@@ -60,8 +60,8 @@ interface Dependencies {
 	readonly start: (listener: WorkerListener) => void;
 	/** Returns the running time to charge to the worker since this function was last called. */
 	readonly elapsedMs: () => number;
-	/** Called when the worker enters another of the student's functions; "" stands for loading the file. */
-	readonly onEnter?: (name: string) => void;
+	/** Called when the worker begins another kind of call, with null if it loads the file. */
+	readonly onEnter?: (call: unknown) => void;
 }
 
 /**
@@ -124,13 +124,6 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		else resolve({ report: failureReport(file, text), stoppedIn: nameOf(call), isReusable: false });
 	};
 
-	const failAsHang = (limitMs: number): void => {
-		const title = `${describeHang(nameOf(call), messageTypeOf(call), kindOf(call))} ${describeTimeLimit(limitMs)}`;
-		const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
-		const report = parseReport(file, { isError: true, title, details });
-		resolve({ report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false });
-	};
-
 	const checkTime = (): void => {
 		const ms = elapsedMs();
 		callMs += ms;
@@ -142,7 +135,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		if (call === undefined) {
 			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
 		} else if (callMs > limitMs) {
-			failAsHang(limitMs);
+			resolve(stoppedRun(file, call, describeTimeLimit(limitMs)));
 		} else if (totalMs > TOTAL_LIMIT_MS || loadMs > TOTAL_LOAD_LIMIT_MS) {
 			fail(
 				`The code is too slow: it was stopped after ${(call === null ? TOTAL_LOAD_LIMIT_MS : TOTAL_LIMIT_MS) / 1_000} s.`,
@@ -159,7 +152,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 			fail(textOf(reason, 1_000));
 		} else if (type === "calling") {
 			if (call === undefined) totalMs = 0;
-			if (call === undefined || nameOf(next) !== nameOf(call)) onEnter?.(nameOf(next));
+			if (call === undefined || kindOf(next) !== kindOf(call)) onEnter?.(next);
 			call = next;
 			callMs = 0;
 		}
@@ -169,11 +162,19 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		onMessage,
 		onCrash: (reason) =>
 			fail(call === undefined ? `the checker did not start: ${reason}` : `The code terminated the checker: ${reason}`),
-		onOutOfMemory: () => fail(OUT_OF_MEMORY),
+		onOutOfMemory: () => (call === undefined ? fail(OUT_OF_MEMORY) : resolve(stoppedRun(file, call, OUT_OF_MEMORY))),
 	});
 
 	const timer = setInterval(checkTime, POLL_INTERVAL_MS);
 	return promise.finally(() => clearInterval(timer));
+}
+
+/** The outcome of a call that had to be stopped from outside. `limit` is a sentence about the limit that it exceeded. */
+export function stoppedRun(file: string, call: unknown, limit: string): Run {
+	const title = `${describeHang(nameOf(call), messageTypeOf(call), kindOf(call))} ${limit}`;
+	const details = [{ label: "To do", text: adviceOnHang(messageTypeOf(call)) }];
+	const report = parseReport(file, { isError: true, title, details });
+	return { report, stoppedIn: nameOf(call), hungKind: kindOf(call), isReusable: false };
 }
 
 function nameOf(call: unknown): string {

@@ -24,10 +24,38 @@ const ADDED_LINES = [
 	["let twice: number; let twice;", "'twice' has already been declared"],
 	["/(/;", "Invalid regular expression"],
 ] as const;
+/** Loops that a PING never leaves. Without the full sweep, only the first of each language runs. */
+const ENDLESS = {
+	py: [
+		"a = []\n        while True: a.append(bytes(100_000_000))",
+		"a, i = [], 0\n        while i < 3: a.append(i)",
+		"a = 'x'\n        while True: a += a",
+		"a = [0]\n        try:\n            while True: a = a + a\n        except Exception: pass",
+		"a = STATE.setdefault('a', {})\n        while True: a[len(a)] = [0] * 50",
+		"while True: pass",
+	],
+	js: [
+		"for (let a = 'x'; ; ) a += a;",
+		"for (const a = []; ; ) a.push(0);",
+		"for (const a = []; ; ) a.push({ n: a.length });",
+		"for (const a = new Set(); ; ) a.add(a.size);",
+		"for (;;);",
+	],
+} as const;
+const endless = (["py", "js"] as const).flatMap((language) =>
+	ENDLESS[language].slice(0, isFullSweep ? undefined : 1).map((loop, index) => {
+		const code =
+			language === "py"
+				? solutionOf("py").replace(/^def respond.*\n/m, `$&    if msg_type == PING:\n        ${loop}\n`)
+				: solutionOf("js").replace(/function respond\(\w+, (\w+)\) \{\n/, `$&if ($1.msg_type === "PING") ${loop}\n`);
+		return [`loop-${index}.${language}`, code] as const;
+	}),
+);
 const solutions: (readonly [name: string, code: string, error?: string])[] = [
 	...[...solutionsIn("correct"), ...solutionsIn("wrong")]
 		.filter(([name, file]) => name === basename(file) && (isFullSweep || SENSITIVE.test(name)))
 		.map(([name, file]) => [name, readFileSync(file, "utf8")] as const),
+	...endless,
 	...ADDED_LINES.map(
 		([line, error], index) => [`added-${index}.js`, `\n\n${line}\n${solutionOf("js")}`, error] as const,
 	),
@@ -53,6 +81,11 @@ test("the exercise page, the grading page and judge give the same rules", { time
 	await judge.ended;
 	const judged = rulesIn(judge.stdout);
 	expect(Object.keys(judged)).toHaveLength(solutions.length);
+	const loops = csvParse(judge.stdout.trimStart()).filter(({ file }) => file!.includes("loop-"));
+	for (const { file, remark } of loops) {
+		expect.soft(remark).toMatch(/loop-[01]\.py/.test(file!) ? /^Line \d+: .*never returns/ : /never returns/);
+		expect.soft(judged[basename(file!)], file).toContain(true);
+	}
 
 	const { page } = await openPage(browser, `${pathToFileURL(html).href}#exercise`);
 	const errors: string[] = [];
