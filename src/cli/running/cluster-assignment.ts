@@ -48,7 +48,7 @@ export function printAssignment(assignment: Assignment, { report: print }: Pick<
 		print([ruleSummary(report, paint), ...adviceLines(report, paint, hints)].join("\n"));
 	};
 	assignment.onError = (error) => print(errorLine(error));
-	assignment.onHeadline = ({ title, caption }) => print(sanitize(`${title} ${caption}`));
+	assignment.onHeadline = ({ title, caption }) => print(sanitize(`${title} ${caption} ${assignment.traffic}`));
 }
 
 /** Connects the assignment to the live view. The hints that the student has asked for stay until the problem changes. */
@@ -80,7 +80,7 @@ export function liveAssignment(assignment: Assignment, paint: Paint): LiveAssign
 
 /** Renders the assignment for the live view. */
 export function viewOfAssignment(
-	{ file, report, errors, headline }: Pick<Assignment, "file" | "report" | "errors" | "headline">,
+	{ file, report, errors, headline, traffic }: Pick<Assignment, "file" | "report" | "errors" | "headline" | "traffic">,
 	hints: HintRequest,
 	paint: Paint,
 	columns: number,
@@ -94,7 +94,7 @@ export function viewOfAssignment(
 		.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
 
 	const isUnfinished = report !== null && !isFinished(report.statuses);
-	return { file, headline, lines: [...checked, ...errorLines], isUnfinished };
+	return { file, headline, traffic, lines: [...checked, ...errorLines], isUnfinished };
 }
 
 function problemOf({ title, hints }: Report): string {

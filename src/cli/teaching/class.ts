@@ -149,8 +149,10 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 			invitation: invitation.command,
 			students: classroom.students,
 			removed: classroom.removed,
+			save_problem: classroom.saveProblem,
 		});
 		cluster.remove = (id) => classroom.remove(id);
+		cluster.merge = (id, into) => classroom.merge(id, into);
 		invitation.onChange = () => cluster.notify();
 
 		await classroom.restore(ids.slice(BUILT_IN_NODES));

@@ -2,8 +2,9 @@
 // restart, and the teacher's table of results (results-table.ts).
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { fieldsOf, listOf } from "../../common/loose-json.ts";
+import { fieldsOf, listOf, numberOf } from "../../common/loose-json.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
+import { explainFileError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { readFinds, RUMOUR_EXPONENT } from "../../status/finds.ts";
 import { formatResults } from "./results-table.ts";
@@ -12,11 +13,21 @@ import { addPrime, parseRecord, type StudentRecord } from "./student-record.ts";
 /** How long a save is delayed, so that several changes are saved together. */
 const SAVE_DELAY_MS = 250;
 
+/** The contents of class.json. */
+interface StoredClass {
+	readonly students: readonly StudentRecord[];
+	/** See Roster.retiredIds. */
+	readonly retiredIds: readonly number[];
+}
+
 export class ClassFiles {
+	/** Why the latest save failed; "" if it succeeded. */
+	problem = "";
 	/** The file name and the separator of each table of results. */
 	readonly #tables = new Map([["results.csv", ","]]);
 	readonly #folder: string;
-	readonly #records: () => readonly StudentRecord[];
+	readonly #contents: () => StoredClass;
+	readonly #onProblemChange: () => void;
 	#timer: NodeJS.Timeout | undefined;
 	/**
 	 * The most recent save, which the next one waits for. Saves run one at a time, since they use the same temporary
@@ -26,9 +37,10 @@ export class ClassFiles {
 	/** The queued save. One is enough, because it includes all changes made until it starts. */
 	#waitingSave: Promise<void> | null = null;
 
-	constructor(folder: string, records: () => readonly StudentRecord[]) {
+	constructor(folder: string, contents: () => StoredClass, onProblemChange: () => void) {
+		this.#onProblemChange = onProblemChange;
 		this.#folder = folder;
-		this.#records = records;
+		this.#contents = contents;
 		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of results.csv into one cell.
 		if ((0.5).toLocaleString().includes(",")) this.#tables.set("results-excel.csv", ";");
 	}
@@ -41,30 +53,37 @@ export class ClassFiles {
 	 * Returns the students of an earlier run in the same folder. Rejects if the file is damaged, since the next save
 	 * would erase its results.
 	 */
-	async load(): Promise<StudentRecord[]> {
+	async load(): Promise<StoredClass> {
 		const file = join(this.#folder, "class.json");
 		// trim() also removes the byte-order mark that an editor may have added.
 		const text = (await readIfPresent(file))?.toString().trim() ?? "";
-		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
+		const { students, retiredIds } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
 		if (text !== "" && !Array.isArray(students)) {
 			throw new CommandError(`${file} is not a valid JSON list of students: fix it, or delete it to start a new class`);
 		}
 
 		const records = listOf(students).map(parseRecord);
-		if (listOf(students).every((student) => !("primes" in fieldsOf(student)))) await this.#addPrimesByNode(records);
-		return records.filter(({ id }) => id > 0);
+		const lacksPrimes = listOf(students).every((student) => !("primes" in fieldsOf(student)));
+		const retired = retiredIds === undefined ? await this.#readHistory(records, lacksPrimes) : listOf(retiredIds);
+		return { students: records.filter(({ id }) => id > 0), retiredIds: retired.flatMap((id) => numberOf(id) ?? []) };
 	}
 
-	/** Up to 2.0.0, only the dashboard's history had the students' primes. */
-	async #addPrimesByNode(records: readonly StudentRecord[]): Promise<void> {
+	/**
+	 * Up to 3.0.0, only the dashboard's history had the ids of removed finders, which this returns. Up to 2.0.0, the same
+	 * was true of the students' primes.
+	 */
+	async #readHistory(records: readonly StudentRecord[], addsPrimes: boolean): Promise<number[]> {
 		const history = await readIfPresent(join(this.#folder, "finds.jsonl"));
+		const removed = new Set<number>();
 		for (const { exponent, finder } of readFinds(String(history ?? ""))) {
 			const record = records.find(({ id }) => id === finder);
-			if (record !== undefined && exponent !== RUMOUR_EXPONENT) addPrime(record, exponent);
+			if (record === undefined) removed.add(finder);
+			else if (addsPrimes && exponent !== RUMOUR_EXPONENT) addPrime(record, exponent);
 		}
+		return [...removed];
 	}
 
-	/** Schedules a save, and ignores errors: a folder that cannot be written to must not end the class. */
+	/** Schedules a save. A failure only sets `problem`: a file that cannot be written must not end the class. */
 	saveSoon(): void {
 		this.#timer ??= setTimeout(() => {
 			this.save().catch(() => {});
@@ -77,16 +96,22 @@ export class ClassFiles {
 		this.#timer = undefined;
 		this.#waitingSave ??= this.#latestSave.then(() => {
 			this.#waitingSave = null;
-			return this.#write(this.#records());
+			return this.#write(this.#contents());
 		});
-		this.#latestSave = this.#waitingSave.catch(() => {});
+		this.#latestSave = this.#waitingSave
+			.then(() => "", explainFileError)
+			.then((problem) => {
+				if (problem === this.problem) return;
+				this.problem = problem;
+				this.#onProblemChange();
+			});
 		return this.#waitingSave;
 	}
 
-	async #write(records: readonly StudentRecord[]): Promise<void> {
-		await writeAtomically(join(this.#folder, "class.json"), [JSON.stringify({ students: records }, null, "\t")]);
+	async #write(contents: StoredClass): Promise<void> {
+		await writeAtomically(join(this.#folder, "class.json"), [JSON.stringify(contents, null, "\t")]);
 		for (const [name, separator] of this.#tables) {
-			await writeAtomically(join(this.#folder, name), [formatResults(records, separator)]);
+			await writeAtomically(join(this.#folder, name), [formatResults(contents.students, separator)]);
 		}
 	}
 }

@@ -2,6 +2,7 @@
 // or removed.
 import * as s from "../../common/lenient.ts";
 import { countRequired } from "../exercise/rules.ts";
+import { MAX_DRAFT_CHARACTERS } from "./messages.ts";
 
 /** What class.json stores about a student. */
 const RECORD = s.object({
@@ -9,6 +10,10 @@ const RECORD = s.object({
 	name: s.text(),
 	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
 	key: s.text(),
+	/** The keys of the rows that the teacher has merged into this one. */
+	mergedKeys: s.list(s.text()),
+	/** For a student in a browser: the code of the latest result, which a browser at another address lacks. */
+	draft: s.objectOrNull({ isPython: s.boolean(), code: s.text(MAX_DRAFT_CHARACTERS) }),
 	/** The latest result: the highest level of the judge that the node passes, and the first rule that it breaks. */
 	level: s.number(),
 	next: s.text(),
@@ -45,6 +50,24 @@ export function updateBest(record: StudentRecord, rules: boolean[]): void {
 
 	const lead = countRequired(rules) - countRequired(record.furthest) || leadOver(record.furthest);
 	if (record.furthest.length === 0 || lead > 0) record.furthest = rules;
+}
+
+export function keysOf({ key, mergedKeys }: StudentRecord): string[] {
+	return [key, ...mergedKeys];
+}
+
+/** Gives `record` the keys and the primes of `other`, and the better of each of their results. */
+export function mergeRecords(record: StudentRecord, other: StudentRecord): void {
+	const { level, next, rules, draft } = other;
+	const lead = level - record.level || countRequired(rules) - countRequired(record.rules);
+	if (lead > 0) Object.assign(record, { level, next, rules, draft: draft ?? record.draft });
+	updateBest(record, other.best);
+	updateBest(record, other.furthest);
+
+	record.score = Math.min(record.score || other.score, other.score || record.score);
+	for (const [index, at] of other.passed.entries()) record.passed[index] = Math.min(at, record.passed[index] ?? at);
+	for (const exponent of other.primes) addPrime(record, exponent);
+	record.mergedKeys.push(...keysOf(other));
 }
 
 export function addPrime(record: StudentRecord, exponent: number): void {

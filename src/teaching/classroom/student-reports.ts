@@ -1,9 +1,9 @@
 // Reads what a student's program reports: its results, and the events on its links. The student may have changed that
 // program, so every field is checked and bounded.
-import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
+import { fieldsOf, listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { abilitiesOf } from "./abilities.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
-import type { LinkEvent, StudentMessage } from "./messages.ts";
+import { type LinkEvent, MAX_DRAFT_CHARACTERS, type StudentMessage } from "./messages.ts";
 import { type StudentRecord, updateBest } from "./student-record.ts";
 
 const MAX_JUDGE_LEVEL = 11;
@@ -28,6 +28,11 @@ export function recordResult(record: StudentRecord, { level, next, rules }: Repo
 		.map((holds) => holds === true);
 	updateBest(record, record.rules);
 	while (record.passed.length < record.level) record.passed.push(now);
+}
+
+export function recordDraft(record: StudentRecord, { draft }: Report<"passes">): void {
+	const { isPython, code } = fieldsOf(draft);
+	if (typeof isPython === "boolean") record.draft = { isPython, code: textOf(code, MAX_DRAFT_CHARACTERS) };
 }
 
 /** Keeps the student's lowest score in the challenge. */

@@ -8,7 +8,7 @@ import "./assignment.css";
 
 type Report = NonNullable<ShownAssignment["report"]>;
 
-export function Assignment({ file, report, errors }: ShownAssignment) {
+export function Assignment({ file, report, errors, traffic }: ShownAssignment) {
 	return (
 		<section class={classes("assignment", report?.finished === true && "finished")} aria-label="Your function">
 			<fieldset class="rules">
@@ -37,6 +37,7 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 						</li>
 					))}
 				</ul>
+				<p class="traffic">{traffic}</p>
 				<p class="small">{`Edit ${file} and save it. If it loads, all nodes restart with the new version.`}</p>
 			</div>
 		</section>
@@ -52,6 +53,7 @@ export function CollapsedAssignment(assignment: ShownAssignment) {
 			<summary class={classes(report?.is_error === true && "bad")}>
 				{report?.heading ?? "Checking your file"}
 				{isRejected && " (The nodes could not load this version, so the logs are not from it.)"}
+				<span class="soft">{` \u00b7 ${assignment.traffic}`}</span>
 			</summary>
 			<Assignment {...assignment} />
 		</details>

@@ -19,6 +19,12 @@ const NO_WEBASSEMBLY =
 const NAME_KEY = "gimps-node name";
 const nameFromUrl = visitorName(location.search) ?? "";
 
+/** Keeps the name for a reload, and offers it at the next visit. */
+function rememberName(name: string): void {
+	history.replaceState(null, "", `?${new URLSearchParams({ name }).toString()}`);
+	attempt(() => localStorage.setItem(NAME_KEY, name), undefined);
+}
+
 function App() {
 	const [error, setError] = useState(HAS_WEBASSEMBLY ? "" : NO_WEBASSEMBLY);
 	const [isJoining, setJoining] = useState(nameFromUrl !== "" && HAS_WEBASSEMBLY);
@@ -26,7 +32,7 @@ function App() {
 	const join = async (name: string): Promise<void> => {
 		setError("");
 		setJoining(true);
-		attempt(() => localStorage.setItem(NAME_KEY, name), undefined);
+		rememberName(name);
 
 		try {
 			const [network, kernel] = await Promise.all([
@@ -35,7 +41,7 @@ function App() {
 			]);
 			if (network.is_class) {
 				const { Student } = await import("../course/class/student.tsx");
-				setJoinedView(<Student name={name} kernel={kernel} />);
+				setJoinedView(<Student name={name} kernel={kernel} onRecognized={rememberName} />);
 			} else {
 				setJoinedView(<Phone node={new BrowserNode(name, network, kernel)} />);
 			}
@@ -66,8 +72,6 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 		const printable = visitorName(query);
 		if (printable === undefined) return setName("");
 
-		// Put the name in the URL, so that it survives a reload.
-		history.replaceState(null, "", query);
 		onJoin(printable);
 	};
 	return (

@@ -1,6 +1,6 @@
 // A class in which nobody installs anything: students open the link, write `respond` in the page,
 // and their tabs are nodes of the class's network.
-import { readFile } from "node:fs/promises";
+import { mkdir, readFile, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
@@ -226,6 +226,61 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 			await Promise.all(browser.contexts().map((context) => context.close()));
 		},
 	);
+
+	test("a student keeps one row and his code under a new name, port and host", { tags: "long" }, async () => {
+		await stop();
+		await start();
+		const code = `// Ben's own\n${solutionOf("js")}`;
+		const namesake = await openPage(browser, `http://127.0.0.1:${visitors}/?name=Ben`);
+		await until("another Ben has joined", () => student("Ben"));
+		await namesake.page.context().close();
+
+		const { page } = await openPage(browser, `http://127.0.0.1:${visitors}/?name=Ben`, PHONE);
+		const editor = page.getByRole("textbox", { name: "respond" });
+		const expectBen = async (name: string): Promise<void> => {
+			await page.getByText(`${name}: your function runs node`).waitFor();
+			await expect.poll(() => editor.inputValue()).toBe(code);
+			await expect.poll(() => student(name)).toMatchObject({ level: 7, condition: "judged" });
+			expect((await getJson<ClusterState>("cluster")).lesson!.students).toHaveLength(2);
+		};
+		expect(await editor.getAttribute("autocorrect")).toBe("off");
+		await write(page, code);
+		await expectBen("Ben 2");
+		await page.goto(`http://127.0.0.1:${visitors}/?name=Ben 2`);
+		await expectBen("Ben 2");
+
+		page.once("dialog", (dialog) => void dialog.accept("Benjamin"));
+		await page.getByRole("button", { name: "Rename" }).click();
+		await expectBen("Benjamin");
+		await page.reload();
+		await expectBen("Benjamin");
+
+		await teacher.end("SIGTERM");
+		visitors = await freePorts();
+		options = options.with(options.indexOf("--visitors") + 1, String(visitors));
+		teacher = new DaemonProcess(["class", ...options]);
+		await until("the class is open", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
+		await page.goto(`http://127.0.0.1:${visitors}/?name=Benjamin`);
+		await expectBen("Benjamin");
+
+		// Under another host name, only the teacher can tell that this is the same student.
+		const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`);
+		projector.on("dialog", (dialog) => void dialog.accept());
+		await page.goto(`http://localhost:${visitors}/?name=Benny`);
+		await page.getByText("Benny: your function runs node").waitFor();
+		expect(await projector.getByRole("alert").allInnerTexts()).not.toContainEqual(expect.stringContaining("not saved"));
+		await rm(join(folder, "results.csv"));
+		await mkdir(join(folder, "results.csv"));
+		await projector.getByRole("button", { name: "Merge Benny into another row" }).press("Enter");
+		await projector.getByRole("button", { name: "Merge Benny into Benjamin" }).press("Enter");
+		await expectBen("Benjamin");
+
+		await projector.getByText(/The results are not saved: .*results\.csv/).waitFor();
+		await rm(join(folder, "results.csv"), { recursive: true });
+		await projector.getByText("The results are not saved").waitFor({ state: "detached" });
+		expect(await results()).toMatch(/^name,.*\r\nBen,.*\r\nBenjamin,\d+,7,.*\r\n$/);
+		await Promise.all(browser.contexts().map((context) => context.close()));
+	});
 
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
 		const socket = connect(Number(options.at(options.indexOf("--port") + 1)), "127.0.0.1");

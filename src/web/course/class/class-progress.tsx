@@ -1,11 +1,12 @@
 // Shows a class's progress on the teacher's dashboard: the rule on which most students are working, and a row of ticks
 // for each student. A student in a browser has a tick for each rule of the exercise. A student who runs their own
 // program has one for each level of `gimps-node judge`.
+import { useState } from "preact/hooks";
 import { isFinishedList, REQUIRED_RULES } from "../../../teaching/exercise/rules.ts";
 import { formatInt, plural, timeSince, truncate } from "../../common/format.ts";
 import { classes } from "../../common/ui.tsx";
 import { useCommands } from "../../model/commands.ts";
-import type { ShownStudent } from "../../model/network.ts";
+import { network, type ShownStudent } from "../../model/network.ts";
 
 /** How many levels of `gimps-node judge` are run in a class. */
 const LEVELS = 7;
@@ -22,8 +23,15 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 	const columns = Math.min(MAX_COLUMNS, Math.max(MIN_COLUMNS, Math.ceil(students.length / USUAL_ROWS)));
 	const byName = students.toSorted((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
 	const troubled = students.filter(({ condition }) => condition === "ended" || condition === "flooding");
+	const problem = network.cluster?.lesson.save_problem;
+	const [mergingId, setMergingId] = useState<number | null>(null);
+	const merging = students.find(({ id }) => id === mergingId);
 	return (
 		<section class="progress" aria-label="Progress">
+			<p class="bad" role="alert">
+				{problem && `The results are not saved: ${problem}. If the file is open, close it; the class keeps trying.`}
+				{merging && ` Point at the row into which to merge ${merging.name}, and click its button.`}
+			</p>
 			<Summary students={students} group={group} />
 			<Ranking students={students} />
 			<ul
@@ -31,7 +39,12 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 				style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}
 			>
 				{byName.map((student) => (
-					<StudentRow key={student.id} student={student} isInGroup={group.includes(student)} />
+					<StudentRow
+						key={student.id}
+						student={student}
+						isInGroup={group.includes(student)}
+						{...{ merging, setMergingId }}
+					/>
 				))}
 			</ul>
 			{students.some(({ rules, level }) => rules.length === 0 && level > 0) && (
@@ -117,11 +130,16 @@ function ticksOf({ rules, level }: ShownStudent): readonly boolean[] {
 	return rules.length > 0 ? rules : Array.from({ length: LEVELS }, (_, index) => index < level);
 }
 
-/**
- * Shows one student's name and progress. `isInGroup` highlights the student's current rule; it is set if that is the
- * rule that most students are working on.
- */
-function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; readonly isInGroup: boolean }) {
+interface RowProps {
+	readonly student: ShownStudent;
+	/** Highlights the student's current rule, because most students are working on it. */
+	readonly isInGroup: boolean;
+	/** The row that the teacher has chosen to merge into another. */
+	readonly merging: ShownStudent | undefined;
+	readonly setMergingId: (id: number | null) => void;
+}
+
+function StudentRow({ student, isInGroup, merging, setMergingId }: RowProps) {
 	const { id, name, condition, rules } = student;
 	const ticks = ticksOf(student);
 	const passed = `${ticks.filter(Boolean).length} of ${ticks.length} ${rules.length > 0 ? "rules" : "levels"}`;
@@ -131,6 +149,13 @@ function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; re
 	const remove = (): void => {
 		if (confirm(`Remove ${name} from the class, and from results.csv?`)) void send(`cluster/remove/${id}`);
 	};
+	const other = merging === student ? undefined : merging;
+	const mergeLabel = other === undefined ? `Merge ${name} into another row` : `Merge ${other.name} into ${name}`;
+	const merge = (): void => {
+		setMergingId(merging === undefined ? id : null);
+		if (other !== undefined && confirm(`${mergeLabel}? This cannot be undone.`))
+			void send(`cluster/merge/${other.id}/${id}`);
+	};
 	return (
 		<li class={condition} title={`${name}, node ${id}: ${description}`}>
 			<span class={classes("ticks", rules.length === 0 && "levels")} role="img" aria-label={description}>
@@ -139,7 +164,10 @@ function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; re
 				))}
 			</span>
 			<span class="name">{name}</span>
-			<button class="remove" aria-label={`Remove ${name}`} onClick={remove}>
+			<button aria-label={mergeLabel} title={mergeLabel} aria-pressed={merging === student} onClick={merge}>
+				{other === undefined ? "merge" : "here"}
+			</button>
+			<button aria-label={`Remove ${name}`} onClick={remove}>
 				{"\u00d7"}
 			</button>
 		</li>

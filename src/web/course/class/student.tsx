@@ -1,6 +1,8 @@
 // The exercise page during a class, where a student writes the function `respond`. Each version that can be run is also
 // given to their real node in the class's network, unless the student only looks at one that is worse.
 import { useMemo, useState } from "preact/hooks";
+import { MAX_NAME_LENGTH } from "../../../common/visitor-name.ts";
+import { splitBrowserKey } from "../../../teaching/classroom/messages.ts";
 import { useRedraw } from "../../common/ui.tsx";
 import { Moved } from "../../join/stopped.tsx";
 import { drafts } from "../exercise/drafts.ts";
@@ -13,8 +15,15 @@ import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";
 import "./student.css";
 
-export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
-	const node = useMemo(() => joinClass(name, kernel), []);
+interface StudentProps {
+	readonly name: string;
+	readonly kernel: ArrayBuffer;
+	/** Gets the name under which this browser first knew the student. Unlike the class's name, it never changes. */
+	readonly onRecognized: (name: string) => void;
+}
+
+export function Student(props: StudentProps) {
+	const node = useMemo(() => joinClass(props), []);
 	node.onChange = useRedraw();
 	// A visit always starts with the exercise. The student's node keeps running the exercise's function during the
 	// challenge.
@@ -41,11 +50,19 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 	);
 }
 
-function joinClass(name: string, kernel: ArrayBuffer): StudentNode {
+function joinClass({ name, kernel, onRecognized }: StudentProps): StudentNode {
 	drafts.openFor(name);
 	const node = new StudentNode(name, kernel);
-	// The class may have been down when the student made this score.
-	if (drafts.bestScore !== null) node.reportScore(drafts.bestScore);
+	node.onWelcome = ({ key, draft }) => {
+		// The student may have typed the name that the class shows, and not the one under which the drafts are stored.
+		const firstName = splitBrowserKey(key).name;
+		onRecognized(firstName);
+		drafts.openFor(firstName);
+
+		if (draft !== null) drafts.recover(draft.isPython ? "py" : "js", draft.code);
+		// The class may have been down when the student made this score.
+		if (drafts.bestScore !== null) node.reportScore(drafts.bestScore);
+	};
 	return node;
 }
 
@@ -66,16 +83,21 @@ function describeNode({ id, isConnected, isRefused, isRunning, runsShownCode }: 
 
 function Status({ node }: { readonly node: StudentNode }) {
 	let problem = node.error === "" ? "" : `${node.error[0]!.toUpperCase()}${node.error.slice(1)}.`;
-	// Remind the student to save: browsers store drafts per origin, so they are not available at a new class address.
+	// Remind the student to save: at another host, the class does not recognize the browser.
 	if (node.id !== null && !node.isConnected && !node.isRefused) {
 		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}
+	const rename = (): void => {
+		const name = prompt(`Your name, in up to ${MAX_NAME_LENGTH} characters`, node.shownName);
+		if (name !== null) node.rename(name);
+	};
 	return (
 		<p class="student-status soft">
 			<span role="status">
 				<b>{node.shownName}</b>
 				{describeNode(node)} <span class="bad">{problem}</span>
 			</span>
+			{node.isConnected && <button onClick={rename}>Rename</button>}
 			<a href="#class">See the class</a>
 		</p>
 	);

@@ -40,6 +40,7 @@ const OWNER_KEY = "gimps-node respond owner";
 export class Drafts {
 	readonly #storage: () => TextStorage;
 	#key = STORAGE_KEY;
+	#student: string | undefined;
 	#stored: Stored;
 	/** What the storage contained when this tab last read or wrote it. */
 	#synced: Stored;
@@ -59,12 +60,30 @@ export class Drafts {
 	/** Switches to the drafts of a student in a class, and to the language that the student's node ran last. */
 	openFor(name: string): void {
 		const student = foldName(name);
+		if (student === this.#student) return;
+		this.#student = student;
+
 		const owner = attempt(() => this.#storage().getItem(OWNER_KEY), null) ?? student;
 		attempt(() => this.#storage().setItem(OWNER_KEY, owner), undefined);
 
 		this.#key = owner === student ? STORAGE_KEY : `${STORAGE_KEY} of ${student}`;
 		this.#synced = this.#read();
 		this.#stored = { ...this.#synced, language: this.#synced.running ?? this.#synced.language ?? "js" };
+	}
+
+	/** Takes the code that the class has kept. It becomes the draft if there is none, and is otherwise set aside. */
+	recover(language: Language, code: string): void {
+		const start = startOf("exercise", language);
+		const draft = this.#stored[language] ?? start;
+		if (code === draft || code === start) return;
+
+		if (draft === start) this.#save({ language, [language]: code });
+		else this.#setAside(language, code);
+	}
+
+	#setAside(slot: Slot, code: string): void {
+		const others = (this.#stored.earlier ?? []).filter((other) => other.slot !== slot || other.code !== code);
+		this.#save({ earlier: [{ slot, code, at: Date.now() }, ...others] });
 	}
 
 	noteRunning(running: Language): void {
@@ -117,9 +136,7 @@ export class Drafts {
 
 		const isStale = this.#draft(task) !== before;
 		if ((isStale || this.hidesOwnCode(task)) && code !== this.#draft(task)) {
-			const { earlier = [] } = this.#stored;
-			const draft = { slot, code: this.#draft(task), at: Date.now() };
-			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
+			this.#setAside(slot, this.#draft(task));
 		}
 
 		if (task === "exercise") this.isBrowsing = false;

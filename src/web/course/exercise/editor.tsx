@@ -123,7 +123,8 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 				spellcheck={false}
 				autocapitalize="off"
 				autocomplete="off"
-				autocorrect="off"
+				// Under its lower-case name, Preact would set a boolean property, for which "off" is true.
+				{...{ autoCorrect: "off" }}
 				defaultValue={code}
 				onInput={reportInput}
 				onScroll={syncScroll}
