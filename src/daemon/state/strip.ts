@@ -5,10 +5,7 @@ import type { StripState } from "../../status/node-state.ts";
 import type { Column } from "../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
-/**
- * The dashboard's bar chart of the range extends at least 5 % beyond the highest exponent that has been worked on,
- * unless the search range ends before that.
- */
+/** The bar chart of a range without an end extends at least 5 % beyond the highest exponent that has been worked on. */
 const HEADROOM = 1.05;
 /**
  * The bar chart switches to a logarithmic scale when its upper end is more than this many times the lowest unsettled
@@ -33,7 +30,7 @@ type StripBounds = Pick<StripState, "scale" | "bounds">;
 export function stripBounds({ from, to, frontier, highest }: StripRange): StripBounds {
 	// Round the chart's upper end, so that the columns do not shift with every new result.
 	const openEnd = roundUpToTwoDigits(Math.max(HEADROOM * highest, from + COLUMNS));
-	const end = to === null ? openEnd : Math.max(from + 1, Math.min(openEnd, to + 1));
+	const end = to === null ? openEnd : Math.max(from + 1, to + 1);
 	const isLogarithmic = end > MAX_LINEAR_RATIO * Math.max(from, frontier ?? end, LOG_SCALE_START);
 	return isLogarithmic
 		? { scale: "log", bounds: logarithmicBounds(from, end) }

@@ -68,7 +68,9 @@ function toneOf({ hunt, search }: ShownState, now: number | null): Tone {
 	return hunt?.paused == null && search.testing.length + search.proof_checks.length > 0 ? "good" : "idle";
 }
 
-export function testRows(state: ShownState, now: number | null): OverviewRow[] {
+type TestRow = OverviewRow & { readonly exponent: number };
+
+export function testRows(state: ShownState, now: number | null): TestRow[] {
 	const { hunt, search } = state;
 	const isPaused = hunt?.paused != null;
 	const tone = isPaused || now === null ? "idle" : "good";
@@ -79,17 +81,20 @@ export function testRows(state: ShownState, now: number | null): OverviewRow[] {
 	const running = currentTests(state).filter(({ step }) => !isPaused || step !== "tuning");
 	const waiting = (hunt?.begun ?? []).filter(({ exponent }) => !running.some((test) => test.exponent === exponent));
 	return [
-		...running.map((test): OverviewRow => ({
+		...running.map((test): TestRow => ({
+			exponent: test.exponent,
 			cells: [numberOf(test.exponent, test.purpose !== "search"), describeStage(test), describeEnd(state, test, now)],
 			share: test.step === "waiting" ? 0 : test.stage_done,
 			tone,
 		})),
-		...search.proof_checks.map((check): OverviewRow => ({
+		...search.proof_checks.map((check): TestRow => ({
+			exponent: check.exponent,
 			cells: [`M${check.exponent}`, `checking a proof ${formatShare(check.done)}`, describeEnd(state, check, now)],
 			share: check.done,
 			tone,
 		})),
-		...waiting.map(({ exponent, is_check, done }): OverviewRow => ({
+		...waiting.map(({ exponent, is_check, done }): TestRow => ({
+			exponent,
 			cells: [numberOf(exponent, is_check), `waiting at ${formatShare(done)}`, "unknown"],
 			share: done,
 			tone: "idle",

@@ -13,8 +13,8 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	const { peers, ways: links, stale_after: timeout } = state;
 	const evicted = node.evictedPeers.toSorted((a, b) => a - b);
 
-	// For a stopped node, freeze the peers' ages at the time of its last report.
-	const now = node.isReachable === true && !network.isServerLost ? nowSeconds() : node.stateReceivedAt / 1_000;
+	// Without the server, freeze the peers' ages at the time of the last report.
+	const now = network.isServerLost ? node.stateReceivedAt / 1_000 : nowSeconds();
 	const ids = [...peers.keys()].filter((peer) => network.presentIdOf(peer) === peer).toSorted((a, b) => a - b);
 	const { direct = [], indirect = [] } = Object.groupBy(ids, (peer) => (isDirect(state, peer) ? "direct" : "indirect"));
 

@@ -3,6 +3,7 @@
 import { memberTable } from "../../status/describe/club-overview.ts";
 import type { OverviewRow, OverviewTable, Tone } from "../../status/describe/overview-parts.ts";
 import { resultRow, testRows } from "../../status/describe/overview.ts";
+import { LONG_TEST_EXPONENT } from "../../status/describe/running-tests.ts";
 import { LATEST_RESULTS } from "../../status/node-state.ts";
 import type { ShownState } from "../../status/reading.ts";
 import { TableHead } from "../common/ui.tsx";
@@ -10,17 +11,24 @@ import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { activityOf } from "../nodes/node-state.tsx";
 
+/** A node may be another program, and report any number. */
+const MAX_WORKERS = 256;
+
 function toneOf(node: NodeRecord, now: number | null): Tone {
 	return now !== null && network.conditionOf(node) === "awake" ? "good" : "idle";
 }
 
-/** A row for each worker's test, or else one that says what the node does. */
+/** A row for each worker, whether it has a test or not. Only long tests, which don't come and go, can add rows. */
 export function workerTable(now: number | null): OverviewTable {
 	const rows = network.nodes.flatMap((node): OverviewRow[] => {
 		const tests = network.isAwake(node) ? testRows(node.state!, now) : [];
-		const start = [node.name, activityOf(node)];
-		if (tests.length === 0) return [{ cells: [...start, "", "", ""], tone: toneOf(node, now) }];
-		return tests.map((test) => ({ ...test, cells: [...start, ...test.cells] }));
+		const workers = network.isAwake(node) ? Math.min(node.state!.search.workers, MAX_WORKERS) : 0;
+		const long = tests.filter(({ exponent }) => exponent >= LONG_TEST_EXPONENT);
+		const ranked = [...new Set([...long, ...tests])];
+		return Array.from({ length: Math.max(1, workers, long.length) }, (_, index) => {
+			const row = ranked[index] ?? { cells: ["", "", ""], tone: toneOf(node, now) };
+			return { ...row, cells: [node.name, activityOf(node), ...row.cells] };
+		});
 	});
 	return { title: "Workers", columns: ["Node", "State", "Number", "Stage", "Finishes"], rows, notes: [] };
 }
