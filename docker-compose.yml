@@ -4,7 +4,7 @@
 name: gimps-node
 
 x-environment: &environment
-  # Within the compose network, each node serves HTTP under its service name. Only node1's page is published, and only to this machine.
+  # Within the compose network, each node serves HTTP under its service name. Only node1's ports are published, and only to this machine.
   GIMPS_NODE_HTTP_HOST: 0.0.0.0
   GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
   # After `gimps-node leave` a node stays idle. If it exited, Docker would restart it, and it would search again.
@@ -49,7 +49,7 @@ services:
     command: run --port 5001 --host 0.0.0.0 --advertise node1:5001 --http 8080 --http-peers http://node2:8080,http://node3:8080,http://node4:8080 --data-dir /data
     environment:
       <<: *environment
-    ports: ["127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:5001:5001", "127.0.0.1:8080:8080"]
     volumes: ["node1:/data"]
 
   node2:

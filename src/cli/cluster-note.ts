@@ -11,6 +11,9 @@ import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
+/** The data folder of `npm start` (build/start.js). */
+export const DEMO_DIR = "gimps-demo";
+
 /** Notes the dashboard's URL and its nodes. The file is only a convenience, so write errors are ignored. */
 export function noteDashboard(dataDir: string, basePort: number, { url, nodes }: Dashboard): void {
 	const file = join(dataDir, `cluster-${basePort}.json`);
@@ -34,9 +37,10 @@ interface ClusterNote {
 	readonly folder: string;
 }
 
-/** The clusters that run in the data folder, or in this machine's host folder. */
+/** The clusters that run in the data folder or in this machine's host folder. The default folder includes the demo. */
 export function findClusters(choice: DataDirChoice): ClusterNote[] {
-	return [findHostFolder(choice) ?? [], choice["data-dir"]].flat().flatMap(clustersIn);
+	const demo = choice.given?.has("data-dir") === false ? DEMO_DIR : [];
+	return [findHostFolder(choice) ?? [], choice["data-dir"], demo].flat().flatMap(clustersIn);
 }
 
 export function describeCluster({ pid, dashboard }: ClusterNote): string {

@@ -74,6 +74,12 @@ export function report(text: string, level: Level = "info"): void {
 	else process.stderr.write(`${text}\n`);
 }
 
+/** Like report(), but in the log the sentence is replaced by a line with this `msg` and these fields. */
+export function reportFact(text: string, msg: string, fields: object): void {
+	if (isStderrInLog()) writeRecord("info", fields, msg);
+	else report(text);
+}
+
 /** Says why the command failed. Wrong usage is logged only if its sentence would otherwise end up in the log. */
 export function reportFailure(reason: string, isUsageError: boolean): void {
 	if (isStderrInLog() || !isUsageError) writeRecord("fatal", { reason }, "cannot run");

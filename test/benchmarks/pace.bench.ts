@@ -50,10 +50,10 @@ const reached = findOf(3_217);
 console.log(`2^3217 - 1: ${reached === undefined ? "not found" : `after ${secondsAt(reached).toFixed(0)} s`}`);
 // The last nodes of a cluster start after the first finds.
 const allListenAt = Math.max(...linesOf("listening").map(secondsAt));
-const delays = linesOf("largest prime")
+const delays = linesOf("prime confirmed")
 	.filter((line) => Number(line["exponent"]) <= SMALL_UP_TO && findOf(line["exponent"]) !== undefined)
 	.map((line) => secondsAt(line) - Math.max(allListenAt, secondsAt(findOf(line["exponent"])!)));
-console.log(`${delays.length} acceptances up to 2^${SMALL_UP_TO} - 1: at most ${Math.max(...delays).toFixed(2)} s`);
+console.log(`${delays.length} confirmations up to 2^${SMALL_UP_TO} - 1: at most ${Math.max(...delays).toFixed(2)} s`);
 const order = [...new Set(linesOf("prime found").map((line) => Number(line["exponent"])))];
 const late = order.filter((exponent, index) => Math.max(...order.slice(0, index)) > 1.15 * exponent);
 console.log(`order: ${order.filter((exponent) => exponent >= 3_217).join(" ")}; late: ${late.join(" ") || "none"}`);

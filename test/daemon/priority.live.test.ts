@@ -36,7 +36,7 @@ it("checks a small claim without a process, and a larger one at normal priority"
 	const node = await start("--workers 0");
 	const peer = await bed.peer(node, 9);
 	peer.send("PRIME", { data: 4_423 });
-	await node.logged("largest prime", { exponent: 4_423 });
+	await node.logged("prime confirmed", { exponent: 4_423 });
 	expect(node.priorities()).toEqual([]);
 
 	// The process lowers its priority before it reports anything, and outlives its test by two seconds.
@@ -45,7 +45,7 @@ it("checks a small claim without a process, and a larger one at normal priority"
 	await expect
 		.poll(() => {
 			for (const priority of node.priorities()) seen.add(priority);
-			return node.log.some(({ msg, exponent }) => msg === "largest prime" && exponent === 44_497);
+			return node.log.some(({ msg, exponent }) => msg === "prime confirmed" && exponent === 44_497);
 		})
 		.toBe(true);
 	expect([...seen]).toEqual([0]);

@@ -55,7 +55,7 @@ export function daemonOf(clone: string): Program {
 		ready: /"listening"/,
 		linkChange: /"link (opened|closed)"/,
 		warning: /"level":([456]0|"(warn|error|fatal)")/,
-		news: (exponent) => new RegExp(`^(?=.*"largest prime").*"exponent":${exponent}`, "m"),
+		news: (exponent) => new RegExp(`^(?=.*"prime confirmed").*"exponent":${exponent}`, "m"),
 	};
 }
 

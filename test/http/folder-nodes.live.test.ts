@@ -28,7 +28,7 @@ test("shows and controls nodes that start before it, after it, and again", async
 	const first = await startNode(folder, port);
 	const peer = await bed.peer({ port }, 9);
 	peer.send("PRIME", { data: 61, ttl: 2 });
-	await first.logged("largest prime", { exponent: 61 });
+	await first.logged("prime confirmed", { exponent: 61 });
 	const request = await startDashboard(folder);
 	const finds = async () => (await (await request("nodes/finds")).json()) as Find[];
 	await expect.poll(finds).toMatchObject([{ exponent: 61, hops: [{ from: 9, to: port, ttl: 2 }] }]);

@@ -41,7 +41,7 @@ test("logs the largest prime after a restart", async () => {
 	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 	const node = await bed.node(args);
 	(await bed.peer(node, 100_001)).send("PRIME", { data: 127 });
-	await node.logged("largest prime");
+	await node.logged("prime confirmed");
 	await node.end("SIGTERM");
 
 	const again = await bed.node(args);

@@ -4,6 +4,7 @@ import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../http/contract.ts";
 import type { NodeState } from "../../status/node-state.ts";
 import { RUMOUR_EXPONENT } from "../../status/finds.ts";
+import { isFormerId } from "../../status/describe/summary.ts";
 import type { Find } from "../../status/merge-finds.ts";
 import type { Dashboard } from "../../http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
@@ -61,6 +62,14 @@ export function openLiveView({
 	/** Every prime of this run by its exponent. The dashboard forgets those from before a reset, and so before a save. */
 	const allFinds = new Map<number, Find>();
 
+	/** A node that ran with --lan has found primes under another id. Its last state says so, even after it has stopped. */
+	const withPresentId = (find: Find): Find => {
+		const finder = dashboard.nodes.list.find(
+			({ lastState }) => lastState && isFormerId(lastState as NodeState, find.finder),
+		);
+		return { ...find, finder: finder?.id ?? find.finder };
+	};
+
 	const memberOf = (node: ClusterNode): Member => {
 		// `latest` holds the last event of each type that the dashboard has for this node.
 		const { name = null, latest = {} } = dashboard.nodes.list.find(({ id }) => id === node.id) ?? {};
@@ -72,7 +81,7 @@ export function openLiveView({
 	};
 	const view = (): ClusterView => {
 		// Exclude rumours, which are recorded like primes with the exponent RUMOUR_EXPONENT.
-		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== RUMOUR_EXPONENT);
+		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== RUMOUR_EXPONENT).map(withPresentId);
 		for (const find of finds) allFinds.set(find.exponent, find);
 		return { dashboardUrl, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};

@@ -53,6 +53,8 @@ export function logEvents(
 	events.subscribe((name, fields) => {
 		// A reset, which no peer can cause, makes the node connect to all its peers again.
 		closeWindows(name === "reset" ? 0 : undefined);
+		if (isAboutFormerId(events, name, fields)) return;
+
 		const { text, isRateLimited } = LOG_LINES[name];
 		const level = levelOf(name, fields);
 		const nameFields = names.fieldsFor(name, fields);
@@ -63,6 +65,12 @@ export function logEvents(
 		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields, ...labelFields(events, fields) }, text);
 	});
 	return { linesWithheld: () => linesWithheld };
+}
+
+/** A stored PRIME can name the id that this node had with --lan. The protocol takes that for a peer until it expires. */
+function isAboutFormerId({ labels }: EventBus, name: EventName, fields: object): boolean {
+	const isAboutPeer = name === "peer-joined" || name === "peer-evicted";
+	return isAboutPeer && "peer" in fields && labels?.isFormerId(Number(fields.peer)) === true;
 }
 
 function limitOf(name: EventName): number {

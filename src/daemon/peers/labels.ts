@@ -64,9 +64,13 @@ export class Labels {
 		this.#dependencies = dependencies;
 	}
 
+	/** Whether this is the id derived from our own key, which this node used in any earlier run with --lan or --join. */
+	isFormerId(id: number): boolean {
+		return id !== this.#self.id && id === this.#derivedId;
+	}
+
 	ofId(id: number): string {
-		// Treat the id derived from our own key as this node, which used that id in any earlier run with --lan or --join.
-		if (id !== this.#self.id && id === this.#derivedId) return this.ofId(this.#self.id);
+		if (this.isFormerId(id)) return this.ofId(this.#self.id);
 		const key = this.#keyOf(id);
 		const alias = this.aliasOf(id, key);
 		return key === undefined ? nodeLabel(id, alias ?? "") : memberLabel(key, id, this.#index.nameOf(key), alias);

@@ -18,6 +18,11 @@ export function longTests({ search: { testing } }: ShownState): ShownTest[] {
 		.filter(({ done, to_go }) => to_go >= Math.max(LONG_TEST_SECONDS * (1 - done), MIN_SECONDS_TO_GO));
 }
 
+/** False for the reservation of a short test, which usually ends before it has reported any progress. */
+export function isWorthListing({ exponent, done }: Pick<ShownTest, "exponent" | "done">): boolean {
+	return done > 0 || exponent >= LONG_TEST_EXPONENT;
+}
+
 /** False for a test that needs so little CPU time that a long estimate only reflects a wait for the CPU. */
 export function mayBeLong({ exponent }: Pick<ShownTest, "exponent">): boolean {
 	return exponent > MAX_BRIEF_EXPONENT;

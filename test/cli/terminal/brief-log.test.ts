@@ -13,7 +13,6 @@ afterEach(() => {
 
 const PAUSE = {};
 const gossip = { msg: "gossip", exponent: 7, originator: 5002, forwarder: 5002, ttl: 2, sent_to: [5003] };
-const accepted = { msg: "largest prime", exponent: 7, originator: 5002, forwarder: 5002 };
 const confirmed = { msg: "prime confirmed", exponent: 7, finder: 5002 };
 const found = { msg: "prime found", exponent: 7 };
 const greeting = { ...gossip, exponent: 2, ttl: 0, sent_to: [] };
@@ -39,15 +38,16 @@ function linesOf(records: readonly object[]): string[] {
 }
 
 it.for<[string, object[], string[]]>([
+	["a quick check", [gossip, opened, confirmed], [`${RECEIVED}: confirmed, forwarded to 5003`, "connected to 5002"]],
 	[
-		"a quick check",
-		[gossip, opened, accepted, confirmed],
-		[`${RECEIVED}: confirmed, forwarded to 5003`, "connected to 5002"],
+		"a member's name",
+		[opened, { msg: "member named", key: "abcdefgh", peer: 5002, member: "Bob" }],
+		["connected to 5002"],
 	],
 	[
 		"a slow check",
-		[gossip, accepted, PAUSE, confirmed, PAUSE],
-		[`${RECEIVED}: accepted, forwarded to 5003`, "confirmed 2^7 - 1, found by 5002"],
+		[gossip, PAUSE, confirmed, PAUSE],
+		[`${RECEIVED}: forwarded to 5003`, "confirmed 2^7 - 1, found by 5002"],
 	],
 	[
 		"the machine that --peers names",

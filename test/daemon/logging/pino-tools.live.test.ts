@@ -62,7 +62,11 @@ it.for([
 	const cluster = bed.run(["cluster", ...options.split(" "), "--data-dir", bed.folder()], WITH_STDERR);
 	await cluster.logged("node started");
 
-	expect(await cluster.logged("stderr")).toMatchObject({ text: expect.stringContaining("dashboard: http") });
+	expect(await cluster.logged("dashboard listening")).toMatchObject({ url: expect.stringMatching(/^http:/) });
+	const { node, folder } = await cluster.logged("listening");
+	const spawned = { node, node_pid: expect.any(Number), file: `${String(folder)}.log` };
+	expect(await cluster.logged("node spawned")).toMatchObject(spawned);
+	expect(cluster.stdout).not.toContain('"msg":"stderr"');
 	for (const line of cluster.stdout.split("\n").slice(0, -1)) expect(line).toMatch(start);
 });
 

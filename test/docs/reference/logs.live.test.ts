@@ -34,7 +34,7 @@ it("the reference has every log line, with its fields", async () => {
 	await expectPage("logs", [
 		"# Log lines",
 		"Every line of [the JSON log](../running/monitoring.md) has pino's `level`, `time`, `pid`, `hostname` and `msg`, and a node's lines have its id as `node`. Each field has one type. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead, and omits or adapts the parts that do not apply. [The library](library.md) emits the same fields as an event, whose name is the `msg` with hyphens for spaces, unless another follows in parentheses.",
-		"If stderr goes to the same file as the log, whatever is printed there becomes the field `text` of a `stderr` line.",
+		"If stderr goes to the same file as the log, whatever is printed there becomes the field `text` of a `stderr` line. A cluster then logs `dashboard listening` and `visitors listening` with a `url`, and `node spawned` with `node_pid` and the log `file`.",
 		"## fatal: the process exits",
 		table(
 			["msg", "fields", "meaning"],
