@@ -27,18 +27,16 @@ export class ClassFiles {
 	readonly #tables = new Map([["results.csv", ","]]);
 	readonly #folder: string;
 	readonly #contents: () => StoredClass;
-	readonly #onProblemChange: () => void;
 	#timer: NodeJS.Timeout | undefined;
 	/**
 	 * The most recent save, which the next one waits for. Saves run one at a time, since they use the same temporary
 	 * files. Never rejects.
 	 */
-	#latestSave: Promise<void> = Promise.resolve();
+	#latestSave: Promise<unknown> = Promise.resolve();
 	/** The queued save. One is enough, because it includes all changes made until it starts. */
 	#waitingSave: Promise<void> | null = null;
 
-	constructor(folder: string, contents: () => StoredClass, onProblemChange: () => void) {
-		this.#onProblemChange = onProblemChange;
+	constructor(folder: string, contents: () => StoredClass) {
 		this.#folder = folder;
 		this.#contents = contents;
 		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of results.csv into one cell.
@@ -98,13 +96,7 @@ export class ClassFiles {
 			this.#waitingSave = null;
 			return this.#write(this.#contents());
 		});
-		this.#latestSave = this.#waitingSave
-			.then(() => "", explainFileError)
-			.then((problem) => {
-				if (problem === this.problem) return;
-				this.problem = problem;
-				this.#onProblemChange();
-			});
+		this.#latestSave = this.#waitingSave.then(() => "", explainFileError).then((problem) => (this.problem = problem));
 		return this.#waitingSave;
 	}
 

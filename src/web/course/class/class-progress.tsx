@@ -153,8 +153,7 @@ function StudentRow({ student, isInGroup, merging, setMergingId }: RowProps) {
 	const mergeLabel = other === undefined ? `Merge ${name} into another row` : `Merge ${other.name} into ${name}`;
 	const merge = (): void => {
 		setMergingId(merging === undefined ? id : null);
-		if (other !== undefined && confirm(`${mergeLabel}? This cannot be undone.`))
-			void send(`cluster/merge/${other.id}/${id}`);
+		if (other !== undefined && confirm(`${mergeLabel}, for good?`)) void send(`cluster/merge/${other.id}/${id}`);
 	};
 	return (
 		<li class={condition} title={`${name}, node ${id}: ${description}`}>
