@@ -51,7 +51,9 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 	const file = join(folder, OPTIONS_FILE);
 	const text = existsSync(file) ? readTextSync(file) : "{}";
 	const stored = attempt(() => fieldsOf(JSON.parse(text)), undefined);
-	if (stored === undefined) throw new UsageError(`${file} is damaged: delete it, and repeat your options`);
+	if (stored === undefined) {
+		throw new UsageError(`${file} is damaged: restore a backup, or delete it and repeat your options`);
+	}
 
 	// --cores and its two alternatives exclude each other.
 	const replaced = [...Object.keys(typed), ...(config.given.has("cores") ? ["workers", "threads"] : [])];
