@@ -25,7 +25,7 @@ export interface TimeLimitDependencies {
 	/** Reads this thread's CPU time, if the platform supports that. */
 	readonly readUsage?: ReadUsage | undefined;
 	/** The state of a memory limit. Code that exceeds it is stopped like code that runs out of time. */
-	readonly memory?: { readonly isLarge: boolean; isExceeded: boolean };
+	readonly memory?: { readonly isLarge: boolean; readonly isRefused: boolean; isExceeded: boolean };
 }
 
 /** Whether a time limit counts CPU time ("processor") or real time. Without `readUsage`, both count real time. */
@@ -56,7 +56,10 @@ export class TimeLimit {
 	#poll(): number {
 		this.#remainingMs -= this.#elapsedMs();
 		if (!this.isOver) this.#dependencies.onBusy?.();
-		if (!this.isOver && this.#dependencies.memory?.isExceeded === true) this.#remainingMs = 0;
+
+		// After a MemoryError, an interrupt would name some later line.
+		const { memory } = this.#dependencies;
+		if (!this.isOver && memory?.isExceeded === true && !memory.isRefused) this.#remainingMs = 0;
 		if (this.#remainingMs > 0) return 0;
 
 		this.#remainingMs = REPEAT_AFTER_MS;

@@ -22,13 +22,18 @@ export class PythonMemory {
 	isLarge = false;
 	isExceeded = false;
 
-	constructor() {
+	/** Whether the latest request failed, so that Python raises a MemoryError. */
+	isRefused = false;
+
+	constructor(onGrow = (): void => {}) {
 		const { prototype } = WebAssembly.Memory;
 		const { grow } = prototype;
 		const admit = (mib: number): void => {
 			this.isLarge ||= mib > LARGE_MIB;
 			this.isExceeded ||= mib > MAX_MEMORY_MIB + RESERVE_MIB;
-			if (mib > MAX_MEMORY_MIB + RESERVE_MIB + LAST_RESERVE_MIB) throw new RangeError("out of memory");
+			this.isRefused = mib > MAX_MEMORY_MIB + RESERVE_MIB + LAST_RESERVE_MIB;
+			if (this.isRefused) throw new RangeError("out of memory");
+			onGrow();
 		};
 		prototype.grow = function (pages) {
 			admit((this.buffer.byteLength + pages * PAGE_BYTES) / MIB);

@@ -30,6 +30,13 @@ describe("docker-compose.yml", () => {
 		}
 	});
 
+	test("publishes node1's peer port and dashboard, and only on this machine", () => {
+		expect(names.flatMap((name) => (services[name] as { ports?: string[] }).ports ?? [])).toEqual([
+			"127.0.0.1:5001:5001",
+			"127.0.0.1:8080:8080",
+		]);
+	});
+
 	test("gives each service an environment block of its own, so that adding a variable keeps the shared ones", () => {
 		const unmerged = parse(readFileSync(`${ROOT}docker-compose.yml`, "utf8"));
 		for (const name of names) {
