@@ -158,18 +158,21 @@ export async function createPipeline(
 
 	const checkProof: Pipeline["checkProof"] = async (file, jobOptions, processor) => {
 		const { exponent } = await readHeader(file);
+		let suspect: BuiltInCard | undefined;
 		const first = await onCard(exponent, async (card) => {
-			const verdict = await card.interrupt(jobOptions, (engine, named) => engine.verifyProof(file, named));
-			return { card, verdict };
-		}).catch((error: unknown) => {
-			if (!(error instanceof EngineError)) throw error;
+			const checked = card.interrupt(jobOptions, (engine, named) => engine.verifyProof(file, named));
+			const verdict = await checked.catch((error: unknown) => {
+				if (!(error instanceof EngineError) || error instanceof GpuError) throw error;
+			});
+			suspect = card;
+			return verdict;
 		});
-		if (first?.verdict.refusal === null) return first.verdict;
+		if (first?.refusal === null) return first;
 
 		const verdict = await processor.verifyProof(file, jobOptions);
-		if (first !== undefined && verdict.refusal === null) {
-			const reason = `M${exponent}: a valid proof has failed on the card: ${unreliableCard(first.card.device)}`;
-			dispatcher.onCardFailure(first.card, new GpuError(reason));
+		if (suspect !== undefined && verdict.refusal === null) {
+			const reason = `M${exponent}: a valid proof has failed on the card: ${unreliableCard(suspect.device)}`;
+			dispatcher.onCardFailure(suspect, new GpuError(reason));
 		}
 		return verdict;
 	};

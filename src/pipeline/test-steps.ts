@@ -60,6 +60,7 @@ export async function stepsOfTest(
 	}
 
 	async function runOn(tester: Pick<BuiltInCard, "test">, until: AbortSignal): Promise<TestResult> {
+		request.onStep?.({ exponent, kind: "tuning", done: 0, secondsToGo: 0 });
 		const proof = await planProof?.(0);
 		const track: Request["onProgress"] = (progress) => {
 			if (progress.kind === kind) done = Math.max(done, progress.iteration / progress.iterations);

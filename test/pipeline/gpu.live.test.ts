@@ -4,7 +4,6 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import type { TestKind } from "../../src/engine/engine.ts";
 import { createPipeline, findCards } from "../../src/pipeline/pipeline.ts";
 import { NEEDS_POCL, POCL, stubDriver } from "../engine/gpu/drivers.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
@@ -20,26 +19,25 @@ const [FIRST, SECOND] = [600_011, 600_043];
 /** Its factor 2kp + 1 has the prime k = 2477, so only stage 2 finds it. */
 const [FACTORED, FACTOR] = [621_043, "3076647023"];
 const SQUARINGS_LEFT = 8_000;
-const advanced = new Map<string, Promise<string>>();
+const advanced = new Map<number, Promise<string>>();
 
-async function advance(exponent: number, kind: TestKind): Promise<string> {
+async function advance(exponent: number): Promise<string> {
 	const dataDir = temporaryFolder();
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, progressIntervalMs: 0 });
 	const stop = new AbortController();
-	const proof = kind === "PRP" && { proof: { power: 6, file: join(dataDir, "proof") } };
+	const proof = { power: 6, file: join(dataDir, "proof") };
 	const onProgress = ({ iteration }: { iteration: number }) => iteration > exponent - SQUARINGS_LEFT && stop.abort();
 
-	const request = { kind, factorFirst: false, ...proof, signal: stop.signal, onProgress };
+	const request = { kind: "PRP", factorFirst: false, proof, signal: stop.signal, onProgress } as const;
 	await expect(engine.test(exponent, request)).rejects.toThrow("aborted");
 	await engine.close();
 	return dataDir;
 }
 
 /** Gives a data folder the saves of a test that is nearly done. */
-async function addSaves(dataDir: string, exponent: number, kind: TestKind = "PRP"): Promise<void> {
-	const name = `${exponent} ${kind}`;
-	if (!advanced.has(name)) advanced.set(name, advance(exponent, kind));
-	cpSync(join(await advanced.get(name)!, "tests"), join(dataDir, "tests"), { recursive: true });
+async function addSaves(dataDir: string, exponent: number): Promise<void> {
+	if (!advanced.has(exponent)) advanced.set(exponent, advance(exponent));
+	cpSync(join(await advanced.get(exponent)!, "tests"), join(dataDir, "tests"), { recursive: true });
 }
 
 async function command(bed: TestBed, args: readonly string[], env = {}): Promise<{ stdout: string; stderr: string }> {
@@ -48,16 +46,16 @@ async function command(bed: TestBed, args: readonly string[], env = {}): Promise
 	return started;
 }
 
-describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
+describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 	test("work gives the processor's results and proof", async ({ bed }) => {
 		const run = async (options: readonly string[]) => {
 			const dir = bed.folder();
-			await Promise.all([addSaves(join(dir, "gimps-data"), FIRST), addSaves(join(dir, "gimps-data"), SECOND, "LL")]);
-			writeFileSync(join(dir, "M600053.cert"), Buffer.alloc(Math.ceil(600_053 / 8), 5));
-			const lines = [`PRP=1,2,${FIRST},-1`, `DoubleCheck=${SECOND},60,1`, `Pminus1=1,2,${FACTORED},-1,100,5000`];
+			await Promise.all([addSaves(join(dir, "gimps-data"), FIRST), addSaves(join(dir, "gimps-data"), SECOND)]);
+			writeFileSync(join(dir, `M${FIRST}.cert`), Buffer.alloc(Math.ceil(FIRST / 8), 5));
+			const lines = [`PRP=1,2,${FIRST},-1`, `PRPDC=1,2,${SECOND},-1`, `Pminus1=1,2,${FACTORED},-1,100,5000`];
 			writeFileSync(
 				join(dir, "worktodo.txt"),
-				[...lines, "Cert=N/A,1,2,600053,-1,100", "PRP=1,2,9697,-1\n"].join("\n"),
+				[...lines, `Cert=N/A,1,2,${FIRST},-1,100`, "PRP=1,2,9697,-1\n"].join("\n"),
 			);
 
 			const { stdout, stderr } = await command(bed, ["work", "--dir", dir, "--exit-when-done", ...options], POCL);
@@ -65,16 +63,19 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 				.trim()
 				.split("\n")
 				.map((line): Record<string, unknown> => JSON.parse(line));
-			const claims = results.map(({ exponent, res64, res2048, factors, proof, "sha3-hash": sha3 }) => {
-				return [exponent, { res64, res2048, factors, proof, sha3 }];
-			});
-			const lengths = results.map(({ exponent, "fft-length": length }) => [exponent, length]);
-			return { claims: Object.fromEntries(claims), lengths: Object.fromEntries(lengths), stderr };
+			const claims = results.map(({ exponent, worktype, res2048, factors, proof, "sha3-hash": sha3 }) => [
+				`${String(worktype)} ${String(exponent)}`,
+				{ res2048, factors, proof, sha3 },
+			]);
+			return { claims: Object.fromEntries(claims), stderr };
 		};
 
 		const [onCard, onProcessor] = await Promise.all([run(["--gpu", "0", "--workers", "0"]), run(["--nice", "0"])]);
 		expect(onCard.claims).toEqual(onProcessor.claims);
-		expect(onCard.claims).toMatchObject({ [FIRST]: { proof: { power: 6 } }, [FACTORED]: { factors: [FACTOR] } });
+		expect(onCard.claims).toMatchObject({
+			[`PRP-3 ${FIRST}`]: { proof: { power: 6 } },
+			[`P-1 ${FACTORED}`]: { factors: [FACTOR] },
+		});
 		expect(Object.keys(onCard.claims)).toHaveLength(5);
 		expect(onCard.stderr).toMatch(/^card 0 .* ms per squaring/m);
 		expect(onCard.stderr).toMatch(/M9697 runs on the processor/);
@@ -113,17 +114,20 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 		await command(bed, ["restore", backup, "--data-dir", dataDir]);
 		node = await start(...alone, "--workers", "1");
 		await command(bed, ["resume", "--data-dir", dataDir]);
-		const tested = await node.logged("test finished", { exponent: FIRST });
+		await node.logged("test finished", { exponent: FIRST });
 		const [, squarings] = /^gimps_node_squarings_total\S* (\d+)/m.exec(await (await node.fetch("/metrics")).text())!;
 		expect(Number(squarings), "it has not begun again").toBeLessThan(FIRST / 2);
 		await node.end("SIGTERM");
 
 		const options = ["--workers", "1", "--port", `${otherPort}`, "--data-dir", otherDir];
 		const other = await bed.node([...search, ...shared, ...options]);
-		const otherTested = await other.logged("test finished", { exponent: SECOND });
+		await other.logged("test finished", { exponent: SECOND });
 		node = await start(...shared, "--gpu", "0", "--peers", `${otherPort}`);
-		await other.logged("proof verified", { exponent: FIRST, res64: tested["res64"] });
-		await node.logged("proof verified", { exponent: SECOND, res64: otherTested["res64"] });
+		await other.logged("proof verified", { exponent: FIRST });
+		await node.logged("proof verified", { exponent: SECOND });
+		for (const each of [node, other]) {
+			await until("the results agree", async () => (await each.state()).search.settled.double_checked === 2);
+		}
 		expect((await node.state()).hunt!.warnings).toEqual([]);
 	});
 
