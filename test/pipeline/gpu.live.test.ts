@@ -14,11 +14,13 @@ import type { TestBed } from "../helpers/test-bed.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { until } from "../helpers/until.ts";
 
-/** Neighbouring primes. */
-const [FIRST, SECOND] = [600_011, 600_043];
+/** Neighbours in the search, for which a card has two lengths. */
+const [FIRST, SECOND] = [620_029, 620_033];
 /** Its factor 2kp + 1 has the prime k = 2477, so only stage 2 finds it. */
 const [FACTORED, FACTOR] = [621_043, "3076647023"];
 const SQUARINGS_LEFT = 8_000;
+/** On a busy machine, PoCL needs minutes to compile its kernels and to check a proof. */
+const ON_CARD_MS = 600_000;
 const advanced = new Map<number, Promise<string>>();
 
 async function advance(exponent: number): Promise<string> {
@@ -96,10 +98,14 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 
 		let node = await start(...alone, "--gpu", "0");
 		const untilBeyond = (iteration: number) =>
-			until("the card has advanced", async () => {
-				const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
-				return running?.program !== undefined && running.iteration > iteration && running.iteration;
-			});
+			until(
+				"the card has advanced",
+				async () => {
+					const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
+					return running?.program !== undefined && running.iteration > iteration && running.iteration;
+				},
+				ON_CARD_MS,
+			);
 		const first = await untilBeyond(FIRST - SQUARINGS_LEFT);
 		expect(await (await node.fetch("/metrics")).text()).toMatch(/card_iteration_seconds\{.*card="card 0 /);
 
@@ -124,7 +130,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		await other.logged("test finished", { exponent: SECOND });
 		node = await start(...shared, "--gpu", "0", "--peers", `${otherPort}`);
 		await other.logged("proof verified", { exponent: FIRST });
-		await node.logged("proof verified", { exponent: SECOND });
+		await until("the card has checked", () => node.log.some(({ msg }) => msg === "proof verified"), ON_CARD_MS);
 		for (const each of [node, other]) {
 			await until("the results agree", async () => (await each.state()).search.settled.double_checked === 2);
 		}

@@ -31,6 +31,7 @@ async function passSelfTest() {
 
 	const options = ["--port", `${await freePorts()}`, "--config", config];
 	const first = await bed.node([...options, "--data-dir", template, "--from", "3217", "--to", "3217"]);
+	await first.logged("program ready");
 	await until("it has found the prime", async () => (await first.state()).biggest_prime === 3_217);
 	await first.end("SIGTERM");
 	expect(standIn.events).toEqual(["began 9689"]);
