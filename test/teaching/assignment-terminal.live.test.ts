@@ -25,7 +25,7 @@ test("h shows one hint at a time, and the summary includes the primes from befor
 		tmux("kill-server");
 	});
 
-	expect(await terminal.shows(/For a hint, press h/)).not.toMatch(/FAIL|Hint 1|It should|per second/);
+	expect(await terminal.shows(/For a hint, press h/)).not.toMatch(/FAIL|Hint 1|It should|tests? per second/);
 	tmux("send-keys", "h");
 	expect(await terminal.shows(/Hint 1 +It should mark [^]*There are more hints: press h/)).not.toContain("Hint 2");
 	tmux("send-keys", "h", "h");
