@@ -22,6 +22,8 @@ const STORED_OPTIONS = Object.keys(NODE_OPTIONS).filter((name) => !["data-dir", 
 /** The options that name a node's folder. */
 export const CHOOSING_OPTIONS = ["port", "id", "job"];
 const LOCATING_OPTIONS = [...CHOOSING_OPTIONS, "config"];
+/** A `join` with a file does not repeat this one, or a single such run would stop the node at the end of every range. */
+const ONE_RUN_OPTION = "exit-when-done";
 
 /** Options as yargs returns them. */
 type CommandLine = Readonly<Record<string, unknown>>;
@@ -58,6 +60,8 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 	// --cores and its two alternatives exclude each other.
 	const replaced = [...Object.keys(typed), ...(config.given.has("cores") ? ["workers", "threads"] : [])];
 	if (config.given.has("workers") || config.given.has("threads")) replaced.push("cores");
+	if (typed["file"] !== undefined) replaced.push(ONE_RUN_OPTION);
+
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
 	const isFound = basename(folder) === folderNameOf(config) || LOCATING_OPTIONS.some((name) => name in stored);
 	return { ...(!isFound && { port: portOf(folder) }), ...Object.fromEntries(Object.entries(stored).filter(isKept)) };
@@ -114,5 +118,6 @@ export function storeForService(folder: string, argv: CommandLine): string[] {
 
 	makeFolder(folder);
 	storeOptions(folder, argv);
-	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !LOCATING_OPTIONS.includes(name));
+	const inDefinition = new Set([...LOCATING_OPTIONS, ONE_RUN_OPTION]);
+	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !inDefinition.has(name));
 }

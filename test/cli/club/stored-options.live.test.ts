@@ -57,6 +57,15 @@ test("the options survive a restart, a new invitation and a restore, until they 
 	expect(await run("join --no-port")).toMatchObject({ code: 2, stderr: expect.stringContaining("cannot be removed") });
 });
 
+test("--exit-when-done is repeated only without an invitation file", async ({ bed }) => {
+	const { port, run, start } = await openClub(bed);
+	await run(`invite own.txt --from 9697 --to 9697 --peers ${port}`);
+	await run(`join own.txt --port ${port} --name Bob --nice 0 --exit-when-done`);
+
+	expect(await run("join")).toMatchObject({ code: 0, stderr: expect.stringContaining("--exit-when-done") });
+	expect((await start("join own.txt")).said).toMatch(/options --port, --name, --nice \(/);
+});
+
 test("a node without stored options keeps its folder and its name, but takes nothing from others", async ({ bed }) => {
 	const { port, run, start, path } = await openClub(bed);
 	await start(`join club.txt --port ${port + 1} --name Sophie --workers 0 --on-prime true`);
