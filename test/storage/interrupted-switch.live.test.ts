@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // A kill during the switch to the write-ahead log, at a first start or in `restore`, leaves a rollback journal.
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";

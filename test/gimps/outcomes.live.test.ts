@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // What a node's folder says about its tests and proofs, without the record of its deletions. 3.0.0 kept none.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // Which version a stored result is credited to.
 import { expect, it } from "vitest";
 import { noteVersion, versionsIn } from "../../src/gimps/authors.ts";

@@ -1,3 +1,4 @@
+/** @module-tag quick */
 // The record of the files that a node deletes on purpose.
 import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
