@@ -27,3 +27,10 @@ it.for([6_599, 50_021, 99_991])("a starved test of %i stays a short test", (expo
 it("a larger test takes as long as it was measured to take", () => {
 	expect(afterTest(200_003, 600).testSeconds(200_003)).toBeCloseTo(600);
 });
+
+it("a test that was mostly run on another device does not replace the speed of this one", () => {
+	const exponent = 160_000_103;
+	const costs = afterTest(exponent, 20_000);
+	costs.recordResult({ kind: "PRP", exponent, iterations: exponent, prime: false, seconds: 3_000_000 } as TestResult);
+	expect(costs.testSeconds(exponent)).toBeCloseTo(20_000);
+});

@@ -2,6 +2,7 @@
 // completed share and one remaining time. If factoring is expected to take 1 hour and the test 9, the middle of the
 // test is reported as 55 %. The remaining time also uses the speed that the current stage really has.
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
+import { isSameDevice } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
 
 /**
@@ -19,9 +20,9 @@ export class ProgressEstimate {
 	 * share jump back.
 	 */
 	readonly #expectedSeconds: Map<Stage, number>;
-	/**
-	 * The point from which the speed of the current stage is measured: its first update, or its start if it was resumed.
-	 */
+	/** The duration of each resumed stage at its speed so far, which is a better prediction than the expected one. */
+	readonly #resumedSeconds = new Map<Stage, number>();
+	/** The first update of the current stage, from which its speed is measured. */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
 	/** The overall progress at the last update. */
 	#latest: Pick<OverallProgress, "stage" | "done" | "secondsToGo">;
@@ -38,9 +39,9 @@ export class ProgressEstimate {
 		this.#latest = { stage: expected[0]![0], done: 0, secondsToGo };
 	}
 
-	/** Call this when a stage is resumed from a save, with the time that it has taken so far. */
-	resume(stage: Stage, seconds: number): void {
-		this.#baseline = { stage, done: 0, at: now() - 1_000 * seconds };
+	/** Call this when a stage is resumed from a save, with its completed share and the time that this has taken. */
+	resume(stage: Stage, done: number, seconds: number): void {
+		this.#resumedSeconds.set(stage, seconds / done);
 	}
 
 	/** Reports the overall progress, given the completed share of this stage (0 to 1). */
@@ -58,7 +59,9 @@ export class ProgressEstimate {
 
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
-		const seconds = stageSeconds(expected, done - this.#baseline.done, (now() - this.#baseline.at) / 1_000);
+		const resumed = this.#resumedSeconds.get(stage) ?? expected;
+		const predicted = isSameDevice(resumed, expected) ? resumed : expected;
+		const seconds = stageSeconds(predicted, done - this.#baseline.done, (now() - this.#baseline.at) / 1_000);
 		this.#latest = {
 			stage,
 			done: (before + done * expected) / (before + expected + after),
