@@ -194,8 +194,9 @@ function test(job: Job, assignment: TestAssignment, { confirm }: { readonly conf
 	});
 }
 
-function factor(job: Job, search: FactorSearch): Promise<FactorResult> {
-	return job.compute((options) => job.engine.factor(job.assignment.exponent, search, options));
+function factor({ compute, engine, assignment }: Job, search: FactorSearch): Promise<FactorResult> {
+	const isBeforeTest = assignment.type === "test";
+	return compute((options) => engine.factor(assignment.exponent, search, { ...options, isBeforeTest }));
 }
 
 /** Writes the job's result to the work folder. If `result` is null, it only removes the line from worktodo.txt. */

@@ -1,7 +1,7 @@
 // Decides which line of worktodo.txt the workers (workers.ts) run next. Certificates (checks of other users' proofs)
 // come first, because they expire within days. Then come second runs that confirm a prime, tests that the user has put
 // back on the list, other work in progress, and the rest in file order. A line that cannot be run is reported once and
-// skipped. No decision scans the whole list.
+// skipped. Only the search for a card's test scans the whole list.
 import { excerpt } from "../common/printable-name.ts";
 import { type Assignment, type CertAssignment, idOfLine, parseLine, Refusal } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
@@ -126,6 +126,17 @@ export class WorkQueue {
 			.values()
 			.flatMap((lines) => lines)
 			.find((line) => !busy.has(line.exponent) && !this.#blocked.has(line));
+	}
+
+	/** The first waiting test of an exponent that suits, and that no earlier line asks to factor. */
+	firstTest(running: readonly Assignment[], suits: (exponent: number) => boolean): Assignment | undefined {
+		const seen = new Set(running.map(({ exponent }) => exponent));
+		for (const line of this.#worktodo) {
+			if (this.#blocked.has(line)) continue;
+			if (line.type === "test" && !seen.has(line.exponent) && suits(line.exponent)) return line;
+			seen.add(line.exponent);
+		}
+		return undefined;
 	}
 
 	/** The assignments that are ready to run but not running yet. */

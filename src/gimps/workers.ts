@@ -305,7 +305,16 @@ export class Workers {
 	}
 
 	#nextLine(): Assignment | undefined {
-		return this.lines.next(this.#runningLines(), { isOnlyBegun: this.isLeaving });
+		const running = this.#runningLines();
+		const next = this.lines.next(running, { isOnlyBegun: this.isLeaving });
+		const { pipeline } = this.#options.engine;
+		if (pipeline === undefined || next === undefined || this.isLeaving) return next;
+		if (next.type === "Cert" || this.lines.displaced.has(next.exponent)) return next;
+
+		// Lines for the processor must not occupy all workers while a card has no test.
+		const isCardTest = ({ type, exponent }: Assignment): boolean => type === "test" && pipeline.isForCards(exponent);
+		if (isCardTest(next) || running.filter(isCardTest).length >= pipeline.cardCount) return next;
+		return this.lines.firstTest(running, pipeline.isForCards) ?? next;
 	}
 
 	#runningLines(): Assignment[] {

@@ -5,7 +5,7 @@ import { sum } from "../common/sum.ts";
 import { chooseCard, unreliableCard } from "../engine/card-choice.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { Card, Engine, EngineOptions, GpuChoice, TestResult, WorkOptions } from "../engine/engine.ts";
-import { EngineError, GpuError } from "../engine/engine.ts";
+import { EngineError, type FactorOptions, type FactorResult, type FactorSearch, GpuError } from "../engine/engine.ts";
 import { CARD_EXPONENTS } from "../engine/limits.ts";
 import { listCards } from "../engine/measure.ts";
 import { readHeader } from "../engine/proof-header.ts";
@@ -16,8 +16,14 @@ import { type PipelineOptions, type ProgramSteps, stepsOfTest } from "./test-ste
 
 export interface PipelineEngine extends Engine {
 	test(exponent: number, options?: PipelineOptions, programSteps?: ProgramSteps): Promise<TestResult>;
+	factor(exponent: number, search: FactorSearch, options?: PipelineFactorOptions): Promise<FactorResult>;
 	/** Only an engine with cards has this, and accepts what PipelineOptions adds. */
 	readonly pipeline?: Pipeline;
+}
+
+interface PipelineFactorOptions extends FactorOptions {
+	/** Set if a test of the exponent follows, for which an idle card would wait. */
+	readonly isBeforeTest?: boolean;
 }
 
 export interface Pipeline {
@@ -182,11 +188,13 @@ export async function createPipeline(
 		parallel: workers + cardCount,
 		pipeline: { dispatcher, cardCount, isForCards, processorSeconds, checkProof },
 		test,
-		async factor(exponent, search, jobOptions = {}) {
+		async factor(exponent, search, { isBeforeTest = false, ...jobOptions } = {}) {
 			if (!isForCards(exponent)) return factoring.factor(exponent, search, jobOptions);
 
 			await measureCards(exponent);
-			const depth = { testSeconds: DEEP_FACTORING_TESTS * cardSeconds(exponent), isTrialOnly: false, hasCard: true };
+			const isAwaited = isBeforeTest && running.size < cards.length;
+			const testSeconds = (isAwaited ? 1 : DEEP_FACTORING_TESTS) * cardSeconds(exponent);
+			const depth = { testSeconds, isTrialOnly: false, hasCard: true };
 			return factoring.factor(exponent, search, { ...jobOptions, depth, onStageOne: stageOneOf(exponent, jobOptions) });
 		},
 		certify: async (request, jobOptions = {}) =>

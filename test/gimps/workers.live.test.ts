@@ -128,6 +128,15 @@ describe("the workers of a folder", () => {
 		expect(await worktodo()).toBe("");
 	});
 
+	it("give an idle card the first test that no earlier line would factor, and otherwise keep the order", async () => {
+		Object.assign(engine, { pipeline: { cardCount: 1, isForCards: (exponent: number) => exponent > 13 } });
+		await start(["Factor=61,20,24", "Test=13", "Factor=89,20,24", "Test=89", "Test=17", "Test=19"]);
+		await untilRunning(17, 61);
+
+		engine.finish(17);
+		await untilRunning(61, 19);
+	});
+
 	it("continue the tests that we or Prime95 have begun before any new line", async () => {
 		Object.assign(engine, { savedTests: () => Promise.resolve([{ exponent: 61, done: 0.5 }]) });
 		await writeFile(join(folder, `p000${P}`), prpSave(0, 50, 50, [x(50)]));
