@@ -3,10 +3,12 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { attempt } from "../../src/common/attempt.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import { createPipeline, findCards } from "../../src/pipeline/pipeline.ts";
 import { NEEDS_POCL, POCL, stubDriver } from "../engine/gpu/drivers.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
+import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { descendants, killAndWait } from "../helpers/process-tree.ts";
@@ -14,32 +16,44 @@ import type { TestBed } from "../helpers/test-bed.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { until } from "../helpers/until.ts";
 
-/** Neighbours in the search, for which a card has two lengths. */
-const [FIRST, SECOND] = [620_029, 620_033];
+/** Neighbours in the search, for which a card has two lengths, and a node finds no factor. */
+const [FIRST, SECOND] = [619_979, 619_981];
 /** Its factor 2kp + 1 has the prime k = 2477, so only stage 2 finds it. */
 const [FACTORED, FACTOR] = [621_043, "3076647023"];
-const SQUARINGS_LEFT = 8_000;
+/** Squarings that are left: too many for the card to finish them while a test acts on its node, and only a few. */
+const [MANY, FEW] = [50_000, 3_000];
+/** The check of such a proof is short. Its residues also serve the usual power, 6. */
+const HIGH_POWER = 8;
 /** On a busy machine, PoCL needs minutes to compile its kernels and to check a proof. */
 const ON_CARD_MS = 600_000;
-const advanced = new Map<number, Promise<string>>();
+const SETTINGS = { workers: 1, threads: 1, nice: 0 };
+const runs = new Map<number, Promise<Map<number, string>>>();
 
-async function advance(exponent: number): Promise<string> {
+/** Runs a test on the processor, and returns copies of its saves by the number of squarings that are left. */
+async function advance(exponent: number): Promise<Map<number, string>> {
 	const dataDir = temporaryFolder();
-	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, dataDir, progressIntervalMs: 0 });
-	const stop = new AbortController();
-	const proof = { power: 6, file: join(dataDir, "proof") };
-	const onProgress = ({ iteration }: { iteration: number }) => iteration > exponent - SQUARINGS_LEFT && stop.abort();
+	const engine = await createEngine({ ...SETTINGS, dataDir, progressIntervalMs: 0 });
+	const proof = { power: HIGH_POWER, file: join(dataDir, "proof") };
 
-	const request = { kind: "PRP", factorFirst: false, proof, signal: stop.signal, onProgress } as const;
-	await expect(engine.test(exponent, request)).rejects.toThrow("aborted");
+	const copies = new Map<number, string>();
+	for (const left of [MANY, FEW]) {
+		const stop = new AbortController();
+		const onProgress = ({ iteration }: { iteration: number }) => iteration > exponent - left && stop.abort();
+		const request = { kind: "PRP", factorFirst: false, proof, signal: stop.signal, onProgress } as const;
+		await expect(engine.test(exponent, request)).rejects.toThrow("aborted");
+
+		copies.set(left, temporaryFolder());
+		cpSync(join(dataDir, "tests"), copies.get(left)!, { recursive: true });
+	}
+
 	await engine.close();
-	return dataDir;
+	return copies;
 }
 
 /** Gives a data folder the saves of a test that is nearly done. */
-async function addSaves(dataDir: string, exponent: number): Promise<void> {
-	if (!advanced.has(exponent)) advanced.set(exponent, advance(exponent));
-	cpSync(join(await advanced.get(exponent)!, "tests"), join(dataDir, "tests"), { recursive: true });
+async function addSaves(dataDir: string, exponent: number, left = FEW): Promise<void> {
+	if (!runs.has(exponent)) runs.set(exponent, advance(exponent));
+	cpSync((await runs.get(exponent)!).get(left)!, join(dataDir, "tests"), { recursive: true });
 }
 
 async function command(bed: TestBed, args: readonly string[], env = {}): Promise<{ stdout: string; stderr: string }> {
@@ -48,20 +62,43 @@ async function command(bed: TestBed, args: readonly string[], env = {}): Promise
 	return started;
 }
 
+function logged(node: DaemonProcess, text: string) {
+	return until(`the log contains "${text}"`, () => node.log.some(({ msg }) => msg === text), ON_CARD_MS);
+}
+
+function hasLoadedPocl(pid: number): boolean {
+	return attempt(() => readFileSync(`/proc/${pid}/maps`).includes("libpocl"), false);
+}
+
+/** Starts a pipeline whose card has a fault, and collects the reasons why it pauses. */
+async function startPipeline(fault: Record<string, string>, dataDir: string) {
+	for (const [name, value] of Object.entries(stubDriver(fault))) vi.stubEnv(name, value);
+	onTestFinished(() => void vi.unstubAllEnvs());
+
+	const reasons: string[] = [];
+	const engine = await createPipeline({ ...SETTINGS, dataDir, cards: await findCards([0]) }, (...[, facts]) => {
+		if ("reason" in facts) reasons.push(facts.reason);
+	});
+	onTestFinished(() => engine.close());
+	return { ...engine, reasons };
+}
+
 describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 	test("work gives the processor's results and proof", async ({ bed }) => {
 		const run = async (options: readonly string[]) => {
 			const dir = bed.folder();
 			await Promise.all([addSaves(join(dir, "gimps-data"), FIRST), addSaves(join(dir, "gimps-data"), SECOND)]);
 			writeFileSync(join(dir, `M${FIRST}.cert`), Buffer.alloc(Math.ceil(FIRST / 8), 5));
-			const lines = [`PRP=1,2,${FIRST},-1`, `PRPDC=1,2,${SECOND},-1`, `Pminus1=1,2,${FACTORED},-1,100,5000`];
-			writeFileSync(
-				join(dir, "worktodo.txt"),
-				[...lines, `Cert=N/A,1,2,${FIRST},-1,100`, "PRP=1,2,9697,-1\n"].join("\n"),
-			);
+			const work = (lines: readonly string[], ...more: string[]) => {
+				writeFileSync(join(dir, "worktodo.txt"), `${lines.join("\n")}\n`);
+				return command(bed, ["work", "--dir", dir, "--exit-when-done", ...options, ...more], POCL);
+			};
 
-			const { stdout, stderr } = await command(bed, ["work", "--dir", dir, "--exit-when-done", ...options], POCL);
-			const results = stdout
+			const others = [`Pminus1=1,2,${FACTORED},-1,100,5000`, `Cert=N/A,1,2,${FIRST},-1,100`, "PRP=1,2,9697,-1"];
+			const { stdout, stderr } = await work([`PRP=1,2,${FIRST},-1`, ...others]);
+			// A second proof would take PoCL another minute.
+			const doubleCheck = await work([`PRPDC=1,2,${SECOND},-1`], "--proof-power", "0");
+			const results = (stdout + doubleCheck.stdout)
 				.trim()
 				.split("\n")
 				.map((line): Record<string, unknown> => JSON.parse(line));
@@ -88,7 +125,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		const [port, otherPort] = [await freePorts(), await freePorts()];
 		const [dataDir, otherDir, backup] = [bed.folder(), bed.folder(), join(bed.folder(), "backup")];
 		await Promise.all([
-			addSaves(join(dataDir, `node-${port}`), FIRST),
+			addSaves(join(dataDir, `node-${port}`), FIRST, MANY),
 			addSaves(join(otherDir, `node-${otherPort}`), SECOND),
 		]);
 		const search = ["--from", `${FIRST}`, "--prove-above", "0", "--stale-after", "60"];
@@ -106,7 +143,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 				},
 				ON_CARD_MS,
 			);
-		const first = await untilBeyond(FIRST - SQUARINGS_LEFT);
+		const first = await untilBeyond(FIRST - MANY);
 		expect(await (await node.fetch("/metrics")).text()).toMatch(/card_iteration_seconds\{.*card="card 0 /);
 
 		killAndWait(descendants(node.pid));
@@ -120,20 +157,30 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		await command(bed, ["restore", backup, "--data-dir", dataDir]);
 		node = await start(...alone, "--workers", "1");
 		await command(bed, ["resume", "--data-dir", dataDir]);
-		await node.logged("test finished", { exponent: FIRST });
+		await logged(node, "test finished");
 		const [, squarings] = /^gimps_node_squarings_total\S* (\d+)/m.exec(await (await node.fetch("/metrics")).text())!;
 		expect(Number(squarings), "it has not begun again").toBeLessThan(FIRST / 2);
+		// Otherwise its card would begin SECOND before it hears of the other node's result.
+		await command(bed, ["pause", "--data-dir", dataDir]);
 		await node.end("SIGTERM");
 
 		const options = ["--workers", "1", "--port", `${otherPort}`, "--data-dir", otherDir];
 		const other = await bed.node([...search, ...shared, ...options]);
-		await other.logged("test finished", { exponent: SECOND });
+		await logged(other, "test finished");
 		node = await start(...shared, "--gpu", "0", "--peers", `${otherPort}`);
-		await other.logged("proof verified", { exponent: FIRST });
-		await until("the card has checked", () => node.log.some(({ msg }) => msg === "proof verified"), ON_CARD_MS);
+		await logged(other, "proof verified");
+		await command(bed, ["resume", "--data-dir", dataDir]);
+		await until("the card checks", () => descendants(node.pid).some(hasLoadedPocl), ON_CARD_MS);
+		await logged(node, "proof verified");
+
+		const residuesIn = async (folder: string) => {
+			const lines = (await command(bed, ["results", "--data-dir", folder])).stdout.trim().split("\n");
+			return Object.fromEntries(lines.map((line) => JSON.parse(line)).map(({ exponent, res64 }) => [exponent, res64]));
+		};
 		for (const each of [node, other]) {
-			await until("the results agree", async () => (await each.state()).search.settled.double_checked === 2);
+			await until("both results are verified", async () => (await each.state()).search.verified_here === 2);
 		}
+		expect(await residuesIn(dataDir)).toEqual(await residuesIn(otherDir));
 		expect((await node.state()).hunt!.warnings).toEqual([]);
 	});
 
@@ -146,32 +193,34 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 
 		const alerted = () => existsSync(join(dir, "alert")) && readFileSync(join(dir, "alert"), "utf8");
 		expect(await until("the command has run", alerted)).toMatch(/^card 0 .* is paused after/);
-		expect((await command(bed, ["status", "--dir", dir])).stdout).toContain(`M${FIRST} waits for a card`);
+		const status = async () => (await command(bed, ["status", "--dir", dir])).stdout;
+		await expect.poll(status).toContain(`M${FIRST} waits for a card`);
 		expect(work.hasEnded).toBe(false);
 		expect(readdirSync(dir)).not.toContain("results.json.txt");
+	});
+
+	it("factors deeply before a test only if the card has another", async () => {
+		const engine = await startPipeline({ STUB_FAULT: "compiler" }, temporaryFolder());
+		const bitsOf = async (isBeforeTest: boolean) =>
+			Object(await engine.factor(SECOND, { method: "TF", from: 30 }, { isBeforeTest })).bits;
+
+		const [awaited, deep] = [await bitsOf(true), await bitsOf(false)];
+		expect(awaited).toBeLessThan(deep - 1);
+
+		engine.test(FIRST, { kind: "PRP", factorFirst: false }).catch(() => {});
+		expect(await bitsOf(true)).toBeGreaterThan(awaited + 1);
 	});
 
 	it("only the processor rejects a proof", async () => {
 		const dataDir = temporaryFolder();
 		const file = join(dataDir, "proof");
 		await addSaves(dataDir, FIRST);
-		const settings = { workers: 1, threads: 1, nice: 0, dataDir };
-		const processor = await createEngine(settings);
-		const { res64 } = Object(await processor.test(FIRST, { kind: "PRP", proof: { power: 6, file } }));
+		const processor = await createEngine({ ...SETTINGS, dataDir });
+		onTestFinished(() => processor.close());
+		const { res64 } = Object(await processor.test(FIRST, { kind: "PRP", proof: { power: HIGH_POWER, file } }));
 
-		for (const [name, value] of Object.entries(stubDriver({ STUB_FAULT: "residue", STUB_REPEAT: "1" }))) {
-			vi.stubEnv(name, value);
-		}
-		const reasons: string[] = [];
-		const engine = await createPipeline({ ...settings, cards: await findCards([0]) }, (...[, facts]) => {
-			if ("reason" in facts) reasons.push(facts.reason);
-		});
-		onTestFinished(async () => {
-			vi.unstubAllEnvs();
-			await Promise.all([engine.close(), processor.close()]);
-		});
-
-		expect(await engine.pipeline.checkProof(file, {}, processor)).toMatchObject({ refusal: null, res64 });
+		const { pipeline, reasons } = await startPipeline({ STUB_FAULT: "residue", STUB_REPEAT: "1" }, dataDir);
+		expect(await pipeline.checkProof(file, {}, processor)).toMatchObject({ refusal: null, res64 });
 		expect(reasons).toEqual([expect.stringContaining("does not compute reliably")]);
 	});
 });
