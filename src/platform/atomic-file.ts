@@ -49,8 +49,14 @@ export async function writeAtomically(
 		await file.close();
 	}
 
-	if (backupPath !== undefined) await ifPresent(rename(path, backupPath));
-	await rename(temporary, path);
+	try {
+		if (backupPath !== undefined) await ifPresent(rename(path, backupPath));
+		await rename(temporary, path);
+	} catch (error) {
+		await rm(temporary, { force: true });
+		throw error;
+	}
+
 	await syncFolder(folder);
 }
 

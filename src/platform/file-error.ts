@@ -138,11 +138,14 @@ function ownerAdvice(path: string): string {
 }
 
 /**
- * Returns the path that the error is about. For a failed rename that is the destination if something blocks it,
- * otherwise the source.
+ * Returns the path that the error is about. For a failed rename that is the destination if something blocks it, or if
+ * its own temporary file (atomic-file.ts) could not replace it. Otherwise it is the source.
  */
 function pathOf(error: unknown): string | undefined {
-	const { path, dest } = error as { readonly path?: unknown; readonly dest?: unknown };
-	if (typeof dest === "string" && obstacleAt(dest) !== undefined) return dest;
-	return typeof path === "string" ? path : undefined;
+	const { path, dest, code } = error as Partial<Record<"path" | "dest" | "code", unknown>>;
+	const source = typeof path === "string" ? path : undefined;
+	if (typeof dest !== "string") return source;
+
+	const isReplacing = code !== "ENOENT" && source?.startsWith(`${dest}.`) === true;
+	return isReplacing || obstacleAt(dest) !== undefined ? dest : source;
 }

@@ -5,6 +5,7 @@ import {
 	chownSync,
 	statSync,
 	closeSync,
+	mkdirSync,
 	mkdtempSync,
 	openSync,
 	readdirSync,
@@ -61,6 +62,13 @@ describe.each([
 		chownSync(path, 61_000, 61_001);
 		await write(path, "new");
 		expect(statSync(path)).toMatchObject({ uid: 61_000, gid: 61_001 });
+	});
+
+	it("leaves no temporary file if the old one cannot be replaced", async () => {
+		const { folder, path } = leasedFolder();
+		mkdirSync(path);
+		await expect(write(path, "new")).rejects.toThrow("rename");
+		expect(readdirSync(folder).toSorted()).toEqual(["lock.lease", "save"]);
 	});
 
 	it("creates not even a temporary file in a folder that is lost", async () => {
