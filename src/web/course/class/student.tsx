@@ -39,8 +39,7 @@ export function Student(props: StudentProps) {
 					{task === "challenge" && <button onClick={() => setTask("exercise")}>Back to the exercise</button>}
 				</>
 			}
-			nextStep={<button onClick={() => setTask("challenge")}>Take the challenge</button>}
-			onChallenge={() => setTask("challenge")}
+			nextStep={<button onClick={() => setTask("challenge")}>Continue to the challenge</button>}
 			onScore={(messages) => node.reportScore(messages)}
 			isClass
 			classNetwork={<StudentNetwork id={node.id} />}
