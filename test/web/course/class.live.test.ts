@@ -106,7 +106,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 			await anna.page.getByText("The class has").waitFor();
 			expect(await accessibilityViolations(anna.page)).toEqual([]);
 
-			await anna.page.getByRole("button", { name: "Continue to the challenge" }).click();
+			await anna.page.getByRole("button", { name: /the challenge/ }).click();
 			await anna.page.getByText("90 of 100 nodes").waitFor();
 			await write(
 				anna.page,
@@ -114,7 +114,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 			);
 			await projector.locator(".ranking", { hasText: /Anna: \d/ }).waitFor();
 
-			await teacher.end("SIGTERM");
+			expect(await teacher.end("SIGTERM")).toMatchObject({ code: 0 });
 			expect(await results()).toMatch(new RegExp(`^Anna,${ids.Anna},7,`, "m"));
 			teacher = new DaemonProcess(["class", ...options]);
 			for (const [name, id] of Object.entries(ids)) {
@@ -280,6 +280,15 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		await projector.getByText("The results are not saved").waitFor({ state: "detached" });
 		expect(await results()).toMatch(/^name,.*\r\nBen,.*\r\nBenjamin,\d+,7,.*\r\n$/);
 		await Promise.all(browser.contexts().map((context) => context.close()));
+
+		// The table is still locked when the lesson ends.
+		await rm(join(folder, "results.csv"));
+		await mkdir(join(folder, "results.csv"));
+		expect(await teacher.end("SIGTERM")).toMatchObject({ code: 1 });
+		expect(teacher.stderr).toMatch(/could not be written: \S*results\.csv is a folder.*start the class again/);
+		await rm(join(folder, "results.csv"), { recursive: true });
+		teacher = new DaemonProcess(["class", ...options]);
+		await until("the table is written", async () => (await results()).includes("Benjamin"));
 	});
 
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {
