@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { VERSION } from "../../../src/platform/version.ts";
 import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
+import { descendants, suspend } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 import { ENVIRONMENT, ON_TERMINAL } from "../gimps-node.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
@@ -107,10 +108,15 @@ describe("the command work", () => {
 			await put(`${line}\nFactor=N/A,216091,40,41\nTest=127\n`);
 			const first = start(["--throttle=1"]);
 			await until("the work has begun", () => first.stderr().includes("216091"));
+
+			// The work is held still, or it could end before leave has started.
+			const computing = await until("its process runs", () => descendants(first.child.pid!)[0]);
+			const wake = await suspend(computing);
 			const leave = start([], "leave");
 			await leave.ended;
 			expect(leave.stderr()).toContain("exits after M216091;");
 			first.child.kill("SIGTERM");
+			wake();
 			await first.ended;
 
 			expect(await start([]).ended).toBe(0);
