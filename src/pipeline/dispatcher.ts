@@ -1,7 +1,7 @@
 // Divides tests between cards and the processor's workers, so that a card does not wait for the processor. A "card" is
-// a graphics card that the built-in engine drives (--gpu), or a card (--card). A test passes through:
+// a graphics card that the built-in engine drives (--gpu), or an external program (--program). A test passes through:
 //
-//   factoring (processor)  ->  test (card)  ->  verification of a card's proof (processor)
+//   factoring (processor)  ->  test (card)  ->  verification of a program's proof (processor)
 //
 // While a card runs one test, its next one is factored and the proof of its previous one is verified. The search
 // learns from testsWanted() how many tests keep the pipeline full. A test with the engine's own saves can move: a
