@@ -1,7 +1,7 @@
 // A member's options have one home: join-options.json in the folder of its node. This file finds that folder, adds the
 // command line to what is stored there, and stores the result.
 import { existsSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import { hasOtherOwner } from "../../control/host-folder.ts";
@@ -15,6 +15,7 @@ import { makeFolder } from "../../storage/data-folder.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { nodeFoldersIn } from "../../storage/idle-folders.ts";
 import { COPY_FILE } from "../../storage/private-network.ts";
+import { withPathsMoved } from "./stored-paths.ts";
 import { hasRandomId } from "./tcp-member.ts";
 
 const OPTIONS_FILE = "join-options.json";
@@ -64,7 +65,13 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
 	const isFound = basename(folder) === folderNameOf(config) || LOCATING_OPTIONS.some((name) => name in stored);
-	return { ...(!isFound && { port: portOf(folder) }), ...Object.fromEntries(Object.entries(stored).filter(isKept)) };
+	const kept = withPathsMoved(Object.fromEntries(Object.entries(stored).filter(isKept)), homeOf(config), process.cwd());
+	return { ...(!isFound && { port: portOf(folder) }), ...kept };
+}
+
+/** The folder from which stored paths start. */
+export function homeOf(config: NodeConfig): string {
+	return resolve(config["data-dir"], "..");
 }
 
 /**
@@ -104,8 +111,12 @@ function unclearNode(folders: readonly string[]): UsageError {
 }
 
 /** Only its owner can read the file, because a command among the options may hold a secret. */
-export function storeOptions(folder: string, argv: CommandLine): void {
-	writeAtomicallySync(join(folder, OPTIONS_FILE), `${JSON.stringify(argv, STORED_OPTIONS)}\n`, { mode: 0o600 });
+export function storeOptions(folder: string, argv: CommandLine, home: string): void {
+	const file = join(folder, OPTIONS_FILE);
+	// The time of the file's creation lets `backup` tell options that were lost with it from removed ones.
+	const created = attempt(() => fieldsOf(JSON.parse(readTextSync(file)))["created"], Date.now());
+	const stored = { ...withPathsMoved(argv, process.cwd(), home), created };
+	writeAtomicallySync(file, `${JSON.stringify(stored, [...STORED_OPTIONS, "created"])}\n`, { mode: 0o600 });
 	setMarker(dirname(folder), `joined-${basename(folder)}`, true);
 }
 
@@ -113,11 +124,11 @@ export function storeOptions(folder: string, argv: CommandLine): void {
  * Stores the options of a service before it starts, and returns those that its definition can leave out. It keeps them
  * all if the node may yet get another folder.
  */
-export function storeForService(folder: string, argv: CommandLine): string[] {
+export function storeForService(folder: string, argv: CommandLine, home: string): string[] {
 	if (remoteHolder(folder) !== undefined || nodeFoldersIn(dirname(folder)).some(hasRandomId)) return [];
 
 	makeFolder(folder);
-	storeOptions(folder, argv);
+	storeOptions(folder, argv, home);
 	const inDefinition = new Set([...LOCATING_OPTIONS, ONE_RUN_OPTION]);
 	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !inDefinition.has(name));
 }

@@ -1,6 +1,6 @@
 // A member's options survive everything that happens to its node, and never come from another member.
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { expect } from "vitest";
 import { freePorts } from "../../helpers/ports.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
@@ -16,8 +16,8 @@ async function openClub(bed: TestBed) {
 		return { code: (await command.ended).code, stdout: command.stdout, stderr: command.stderr };
 	};
 	/** Runs a node for a moment, and returns the effects of its options. */
-	const start = async (line: string) => {
-		const node = bed.run(line.split(" "), { cwd });
+	const start = async (line: string, folder = cwd) => {
+		const node = bed.run(line.split(" "), { cwd: folder });
 		const { node_name: name, key } = await node.logged("listening");
 		expect(node.stdout.split("\n")[0]).toContain(`"node_name":"${String(name)}"`);
 		await node.logged("node started");
@@ -55,6 +55,35 @@ test("the options survive a restart, a new invitation and a restore, until they 
 	await start("join --no-on-warning --no-hours --name Ada --cores 1");
 	expect(await start("join next.txt")).toMatchObject(changed);
 	expect(await run("join --no-port")).toMatchObject({ code: 2, stderr: expect.stringContaining("cannot be removed") });
+});
+
+test("options that are lost with their file stay in the backup, even after a restart", async ({ bed }) => {
+	const { port, run, start, path } = await openClub(bed);
+	await start(`join club.txt --port ${port} ${OPTIONS}`);
+	await run("backup BACKUP");
+
+	rmSync(path(`node-${port}/join-options.json`));
+	await start("join --name Ada --cores 1");
+	expect(await run("backup BACKUP")).toMatchObject({ code: 1, stderr: expect.stringContaining("join-options.json") });
+	await run("restore BACKUP");
+	expect(await start("join --no-hours")).toMatchObject({ ...KEPT, name: "Ada", workers: 1, hours: 24 });
+	expect(await run("backup BACKUP")).toMatchObject({ code: 0 });
+});
+
+test("stored paths lead to the same files from any folder", async ({ bed }) => {
+	const { port, start, path } = await openClub(bed);
+	const [home, elsewhere] = [path(".."), bed.folder()];
+	writeFileSync(join(home, "c.json"), '{"name": "Bob", "workers": 0}');
+	writeFileSync(join(elsewhere, "c.json"), '{"name": "Sophie"}');
+	for (const folder of [home, elsewhere]) {
+		writeFileSync(join(folder, "alert.cmd"), `exit ${folder === home ? 0 : 1}`, { mode: 0o755 });
+	}
+	const kept = { name: "Bob", workers: 0, alerts: KEPT.alerts };
+
+	await start(`join club.txt --port ${port} --config c.json --on-prime .${sep}alert.cmd`);
+	expect(await start(`join --data-dir ${path("")} --on-warning .${sep}alert.cmd`, elsewhere)).toMatchObject(kept);
+	expect(await start("join")).toMatchObject(kept);
+	expect(JSON.parse(readFileSync(path(`node-${port}/join-options.json`), "utf8")).config).not.toContain(home);
 });
 
 test("--exit-when-done is repeated only without an invitation file", async ({ bed }) => {
