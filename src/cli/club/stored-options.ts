@@ -8,7 +8,7 @@ import { hasOtherOwner } from "../../control/host-folder.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
 import { findNodes } from "../../control/occupants.ts";
 import { NODE_OPTIONS, type NodeConfig } from "../../options/options.ts";
-import { UsageError } from "../../options/reading.ts";
+import { gatherOptions, UsageError } from "../../options/reading.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
@@ -22,7 +22,6 @@ const OPTIONS_FILE = "join-options.json";
 const STORED_OPTIONS = Object.keys(NODE_OPTIONS).filter((name) => !["data-dir", "forget-peers"].includes(name));
 /** The options that name a node's folder. */
 export const CHOOSING_OPTIONS = ["port", "id", "job"];
-const LOCATING_OPTIONS = [...CHOOSING_OPTIONS, "config"];
 /** A `join` with a file does not repeat this one, or a single such run would stop the node at the end of every range. */
 const ONE_RUN_OPTION = "exit-when-done";
 
@@ -64,8 +63,11 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 	if (typed["file"] !== undefined) replaced.push(ONE_RUN_OPTION);
 
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
-	const isFound = basename(folder) === folderNameOf(config) || LOCATING_OPTIONS.some((name) => name in stored);
 	const kept = withPathsMoved(Object.fromEntries(Object.entries(stored).filter(isKept)), homeOf(config), process.cwd());
+
+	// The port may have been in a config file that is now removed or rewritten.
+	const options = gatherOptions(NODE_OPTIONS, { ...kept, ...typed }, process.env);
+	const isFound = basename(folder) === folderNameOf(config) || CHOOSING_OPTIONS.some((name) => options.has(name));
 	return { ...(!isFound && { port: portOf(folder) }), ...kept };
 }
 
@@ -129,6 +131,6 @@ export function storeForService(folder: string, argv: CommandLine, home: string)
 
 	makeFolder(folder);
 	storeOptions(folder, argv, home);
-	const inDefinition = new Set([...LOCATING_OPTIONS, ONE_RUN_OPTION]);
+	const inDefinition = new Set([...CHOOSING_OPTIONS, "config", ONE_RUN_OPTION]);
 	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !inDefinition.has(name));
 }

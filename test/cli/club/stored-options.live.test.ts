@@ -70,20 +70,22 @@ test("options that are lost with their file stay in the backup, even after a res
 	expect(await run("backup BACKUP")).toMatchObject({ code: 0 });
 });
 
-test("stored paths lead to the same files from any folder", async ({ bed }) => {
+test("stored paths lead to the same files from any folder, and a node outlasts its config file", async ({ bed }) => {
 	const { port, start, path } = await openClub(bed);
 	const [home, elsewhere] = [path(".."), bed.folder()];
-	writeFileSync(join(home, "c.json"), '{"name": "Bob", "workers": 0}');
+	writeFileSync(join(home, "c.json"), JSON.stringify({ port, name: "Bob", workers: 0 }));
 	writeFileSync(join(elsewhere, "c.json"), '{"name": "Sophie"}');
 	for (const folder of [home, elsewhere]) {
 		writeFileSync(join(folder, "alert.cmd"), `exit ${folder === home ? 0 : 1}`, { mode: 0o755 });
 	}
 	const kept = { name: "Bob", workers: 0, alerts: KEPT.alerts };
 
-	await start(`join club.txt --port ${port} --config c.json --on-prime .${sep}alert.cmd`);
+	const { key } = await start(`join club.txt --config c.json --on-prime .${sep}alert.cmd`);
 	expect(await start(`join --data-dir ${path("")} --on-warning .${sep}alert.cmd`, elsewhere)).toMatchObject(kept);
 	expect(await start("join")).toMatchObject(kept);
 	expect(JSON.parse(readFileSync(path(`node-${port}/join-options.json`), "utf8")).config).not.toContain(home);
+
+	expect(await start("join --no-config --workers 0")).toMatchObject({ key });
 });
 
 test("--exit-when-done is repeated only without an invitation file", async ({ bed }) => {
