@@ -264,7 +264,7 @@ test("the example units run on a machine that has no /var/lib/gimps yet", async 
 	};
 
 	await install("gimps-work");
-	await outputOf("member", "cd /var/lib/gimps; echo Test=86243,99,1 >worktodo.add; gimps-node key club.key");
+	await outputOf("member", "cd /var/lib/gimps; echo Test=4423,99,1 >worktodo.add; gimps-node key club.key");
 	await install("gimps-dht");
 	await install("gimps-node");
 
