@@ -12,7 +12,7 @@ export const WORK_OPTIONS = {
 		dir: { help: "folder containing worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
 		cores: CORES_OPTION,
 		workers: {
-			help: "number of concurrent assignments on the processor; all: one per logical core; 0: only cards test",
+			help: "concurrent assignments on the processor; all: one per logical core; 0: only cards test",
 			fallback: "1",
 			read: workerCount(0),
 		},
