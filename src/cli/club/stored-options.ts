@@ -15,10 +15,10 @@ import { makeFolder } from "../../storage/data-folder.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { nodeFoldersIn } from "../../storage/idle-folders.ts";
 import { COPY_FILE } from "../../storage/private-network.ts";
+import { excludedBy, OPTIONS_FILE } from "./option-files.ts";
 import { withPathsMoved } from "./stored-paths.ts";
 import { hasRandomId } from "./tcp-member.ts";
 
-const OPTIONS_FILE = "join-options.json";
 const STORED_OPTIONS = Object.keys(NODE_OPTIONS).filter((name) => !["data-dir", "forget-peers"].includes(name));
 /** The options that name a node's folder. */
 export const CHOOSING_OPTIONS = ["port", "id", "job"];
@@ -57,9 +57,7 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 		throw new UsageError(`${file} is damaged: restore a backup, or delete it and repeat your options`);
 	}
 
-	// --cores and its two alternatives exclude each other.
-	const replaced = [...Object.keys(typed), ...(config.given.has("cores") ? ["workers", "threads"] : [])];
-	if (config.given.has("workers") || config.given.has("threads")) replaced.push("cores");
+	const replaced = [...Object.keys(typed), ...excludedBy((name) => config.given.has(name))];
 	if (typed["file"] !== undefined) replaced.push(ONE_RUN_OPTION);
 
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
