@@ -28,5 +28,6 @@ test("the passes have about the operations of two FFTs", { timeout: 120_000 }, a
 
 test("for WebAssembly it lists the kernel's functions", async () => {
 	const { stdout } = await profile("86243", "0.3", "--kernel", "wasm-128");
-	expect(stdout).toMatch(/%.*rowSquare/);
+	// On a busy machine there are few samples, so any one function may be missing.
+	expect(stdout).toMatch(/% +wasm-128\/row\w+/);
 });
