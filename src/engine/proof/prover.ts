@@ -5,7 +5,8 @@
 // cannot use that power, the test goes back for the residues instead. A full disk also lowers the power, unless the proof
 // waits for space. After other disk errors, the prover retries for a while. If no proof can be written, that is logged
 // and the test still has its result. But if a proof is made and fails, the test has no result until residue-audit.ts
-// has found the error. It also has no result if the proof's check stays inconclusive.
+// has found the error. It also has no result if the proof's check stays inconclusive, or if the hardware fails. The
+// residues then stay, and any device that continues the test builds the proof.
 import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -13,11 +14,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
+	GpuError,
 	NotAProofError,
 	type ProofOptions,
 	type ProofSummary,
 	type ProofVerdict,
 	type ResidueResult,
+	UNRELIABLE,
 } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";
@@ -153,7 +156,8 @@ export class Prover {
 	/**
 	 * Builds and verifies the test's proof, or reuses an existing one. Returns `{ failure }` if the proof does not
 	 * confirm the test's result, and "repeat" if the test must run again to get the residues. If no proof can be built,
-	 * logs why and returns undefined. Rejects with EngineError if the verification remains inconclusive.
+	 * logs why and returns undefined. Rejects with EngineError if the verification remains inconclusive, or if the
+	 * hardware fails.
 	 */
 	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | "repeat" | undefined> {
 		const { signal } = this.#context;
@@ -171,7 +175,8 @@ export class Prover {
 
 				// A node stops when its disk is full, so a stop and a disk error often coincide. The next start tries again.
 				if (isSystemError(error)) signal.throwIfAborted();
-				if (signal.aborted || !(isSystemError(error) || error instanceof EngineError)) throw error;
+				if (signal.aborted || isHardwareFailure(error)) throw error;
+				if (!(isSystemError(error) || error instanceof EngineError)) throw error;
 				if (isDiskFull(error) && this.#store?.makeRoom() === true) continue;
 				if (isDiskFull(error) && waitsForDiskSpace) {
 					if (!isWaiting) this.#log(`the disk is full: the result waits until there is room for its proof, ${file}`);
@@ -335,7 +340,9 @@ export class Prover {
 		const verdict = await verifyProof(this.#unverifiedPath, { ...this.#context, isOwn: true }).catch(
 			(error: unknown) => {
 				if (error instanceof NotAProofError) throw new FailedProofError(error.message);
-				throw error instanceof EngineError ? new UnverifiedProofError(error.message) : error;
+				throw error instanceof EngineError && !isHardwareFailure(error)
+					? new UnverifiedProofError(error.message)
+					: error;
 			},
 		);
 		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);
@@ -391,6 +398,10 @@ export class Prover {
 	#log(line: string): undefined {
 		this.#context.onWarning(`M${this.#exponent}: ${line}`);
 	}
+}
+
+function isHardwareFailure(error: unknown): boolean {
+	return error instanceof GpuError || (error instanceof EngineError && error.message.endsWith(UNRELIABLE));
 }
 
 function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {

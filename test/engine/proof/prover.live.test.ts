@@ -5,13 +5,14 @@ import { mkdir, readdir, readFile, rename, rm, truncate, writeFile } from "node:
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
-import type { ResidueResult } from "../../../src/engine/engine.ts";
+import { EngineError, GpuError, type ResidueResult, UNRELIABLE } from "../../../src/engine/engine.ts";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { Prover } from "../../../src/engine/proof/prover.ts";
-import { proofPoints } from "../../../src/engine/proof-points.ts";
+import { allowedPower, proofPoints } from "../../../src/engine/proof-points.ts";
+import { residueFolder } from "../../../src/engine/proof-power.ts";
 import { ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
 import { temporaryFolder } from "../../helpers/clean-up.ts";
@@ -34,6 +35,8 @@ interface Options {
 	readonly onSquarings?: (count: number) => void;
 	readonly onWarning?: (line: string) => void;
 	readonly saveIntervalMs?: number;
+	/** Called before each squarer is created. */
+	readonly onSquarer?: () => void;
 	/** The name of the proof file, or null for a test without a proof. */
 	readonly name?: string | null;
 }
@@ -53,10 +56,18 @@ function testWithProof(exponent: number, power: number, options: Options = {}): 
 		onSquarings = () => {},
 		onWarning = () => {},
 		saveIntervalMs = 1e6,
+		onSquarer = () => {},
 	} = options;
+	const watched = new Proxy(squarers, {
+		get(target, name: keyof typeof squarers) {
+			if (name === "fastest") onSquarer();
+			const member = target[name];
+			return typeof member === "function" ? member.bind(target) : member;
+		},
+	});
 	return new ExponentTest(
 		{ exponent, kind: "PRP", factorFirst: false, ...proof },
-		{ dataDir, saveIntervalMs, signal, squarers, factoring, onProgress: () => {}, onSquarings, onWarning },
+		{ dataDir, saveIntervalMs, signal, squarers: watched, factoring, onProgress: () => {}, onSquarings, onWarning },
 	).test();
 }
 
@@ -71,6 +82,23 @@ it("a disk error during a stop ends the proof as stopped, because any other erro
 
 	const last = { iteration: 127, residue: bigIntToBytes(powerResidue(127, 127), 16) };
 	await expect(prover.prove({ last, result })).rejects.toBe(signal.reason);
+});
+
+it.for([
+	["builds", 2, new GpuError("card 0 has stopped")],
+	["verifies", 3, new GpuError("card 0 has stopped")],
+	["verifies", 3, new EngineError(`M4409: 20 errors in one test: ${UNRELIABLE}`)],
+] as const)("if a device fails while it %s a proof, the next one finishes it (case %#)", async ([, step, failure]) => {
+	const [exponent, power] = [4_409, 4];
+	let created = 0;
+	const onSquarer = (): void => {
+		if (++created >= step) throw failure;
+	};
+	await expect(testWithProof(exponent, power, { onSquarer })).rejects.toBe(failure);
+	expect(allowedPower(residueFolder(dataDir, exponent), exponent, exponent - 1, power)).toBe(power);
+
+	await testWithProof(exponent, power);
+	expect(await readFile(join(dataDir, "made.proof"))).toEqual(encodeProof(referenceProof(mersenne(exponent, power))));
 });
 
 describe("a proof that the engine makes", () => {
