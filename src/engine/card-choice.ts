@@ -1,31 +1,42 @@
 // Finds the graphics card that the user means, and names it in messages. It does not load OpenCL.
 import { type Card, type GpuChoice, GpuError, UNRELIABLE } from "./engine.ts";
 
+type Listed = Omit<Card, "maxExponent">;
+
 export function cardName({ number, name }: Pick<Card, "number" | "name">): string {
 	return `card ${number} (${name})`;
 }
 
-/** Throws GpuError if there is no such card, or if it is unusable. */
-export function chooseCard<Found extends Card>(cards: readonly Found[], choice: GpuChoice): Found {
-	const card =
-		choice === true ? firstCard(cards) : cards.find((each) => [each.number, each.pciAddress].includes(choice));
-	if (card === undefined) {
-		throw new GpuError(`there is no card ${choice}: "gimps-node bench --gpu list" shows the cards`);
-	}
-	if (card.problem !== undefined) throw new GpuError(`${cardName(card)} ${card.problem}`);
-
-	return card;
+/** Throws GpuError if there is no such card. */
+export function chooseCard<Found extends Listed>(cards: readonly Found[], choice: GpuChoice): Found {
+	return matchingCards(cards, choice)[0]!;
 }
 
-/** If no card is usable, this returns the first, whose problem the user must hear of. */
-function firstCard<Found extends Card>(cards: readonly Found[]): Found {
-	const real = cards.filter(({ isGpu }) => isGpu);
-	const first = real.find(({ problem }) => problem === undefined) ?? real[0];
-	if (first !== undefined) return first;
-
-	throw new GpuError(
-		`no graphics card was found: install the card's OpenCL driver; ${cardName(cards[0]!)} runs on the processor, and is used only with --gpu 0`,
+/**
+ * The cards that one value of --gpu stands for in a node. True stands for all discrete cards, or without any, for the
+ * integrated ones. Throws GpuError if there is none.
+ */
+export function matchingCards<Found extends Listed>(cards: readonly Found[], choice: GpuChoice): Found[] {
+	const first = cards[0]!;
+	const matching = cards.filter((card) =>
+		choice === true
+			? card.isGpu && card.isIntegrated === first.isIntegrated
+			: choice === card.number || choice === exactChoice(card),
 	);
+	if (matching.length > 0) return matching;
+
+	if (choice === true) {
+		const other = `${cardName(first)} runs on the processor, and is used only with --gpu 0`;
+		throw new GpuError(`no graphics card was found: ${first.whyNoOthers}; ${other}`);
+	}
+	const advice = ['"gimps-node bench --gpu list" shows the cards', first.whyNoOthers].filter(Boolean);
+	throw new GpuError(`there is no card ${choice}: ${advice.join("; ")}`);
+}
+
+/** The choice that opens this very card. Unlike its number, a card's address stays the same if another card vanishes. */
+export function exactChoice({ number, pciAddress, part }: Listed): GpuChoice {
+	if (pciAddress === undefined) return number;
+	return part === 0 ? pciAddress : `${pciAddress}/${part}`;
 }
 
 /** What to do about a card that makes errors. */

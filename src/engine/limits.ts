@@ -7,10 +7,10 @@ import { powerOfTwo } from "./integers/primes.ts";
 export { isPrime } from "./integers/primes.ts";
 
 /**
- * The kernels (implementations of squaring) that a user can choose. auto: picks a fast one that passes the self-test.
- * native: machine code.
+ * The processor's kernels (implementations of squaring) that a user can choose. auto: picks a fast one that passes the
+ * self-test. native: machine code.
  */
-export const KERNEL_CHOICES = [
+export const PROCESSOR_KERNELS = [
 	"auto",
 	"native",
 	"native-512",
@@ -19,8 +19,20 @@ export const KERNEL_CHOICES = [
 	"wasm-fma-128",
 	"wasm-128",
 ] as const;
+/** A graphics card has a kernel for each number format (gpu/formats). */
+export const CARD_KERNELS = { doubles: "opencl-doubles", "fixed-point": "opencl-fixed" } as const;
+export const KERNEL_CHOICES = [...PROCESSOR_KERNELS, ...Object.values(CARD_KERNELS)] as const;
 
 export type KernelChoice = (typeof KERNEL_CHOICES)[number];
+
+export function isCardKernel(kernel: string): boolean {
+	return Object.values<string>(CARD_KERNELS).includes(kernel);
+}
+
+/** A card's kernel leaves the processor's open. */
+export function processorKernel(choice: KernelChoice): KernelChoice {
+	return isCardKernel(choice) ? "auto" : choice;
+}
 
 /** Smaller exponents use BigInt, which is just as fast: a transform's words would be too short to hold a carry. */
 export const MIN_TRANSFORM_EXPONENT = 600;
@@ -31,7 +43,7 @@ export const MIN_TRANSFORM_EXPONENT = 600;
 export const MAX_TRANSFORM_EXPONENT = 400_000_000;
 
 /** The exponents for which a graphics card has a transform (gpu/shapes.ts). A card with low limits has fewer. */
-export const CARD_EXPONENTS = { min: 552_960, max: 391_000_000 } as const;
+export const CARD_EXPONENTS = { min: 552_960, max: MAX_TRANSFORM_EXPONENT } as const;
 
 /**
  * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the largest with a transform

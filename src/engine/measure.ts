@@ -6,7 +6,14 @@ import { fork } from "node:child_process";
 import { once, setMaxListeners } from "node:events";
 import { extname } from "node:path";
 import { needsOwnSession } from "../platform/priority.ts";
-import { type BenchRow, type Card, GpuError, type KernelReport, type TortureRow } from "./engine.ts";
+import {
+	type BenchRow,
+	type Card,
+	type EngineOptions,
+	GpuError,
+	type KernelReport,
+	type TortureRow,
+} from "./engine.ts";
 import { flagsFor } from "./host/flags.ts";
 import { childEnvironment } from "./process/environment.ts";
 import { HANG_LIMITS, HangDetector } from "./process/hangs.ts";
@@ -24,9 +31,9 @@ export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 const TORTURE_HANG_LIMITS = { ...HANG_LIMITS, busySeconds: 300 };
 
 /** The devices that OpenCL offers. Rejects with GpuError if there is none. */
-export async function listCards(): Promise<Card[]> {
+export async function listCards({ kernel = "auto" }: Pick<EngineOptions, "kernel"> = {}): Promise<Card[]> {
 	const cards: Card[] = [];
-	await runProcess({ list: "cards" }, "the process that asks the cards' drivers", (all: Card[]) =>
+	await runProcess({ list: "cards", kernel }, "the process that asks the cards' drivers", (all: Card[]) =>
 		cards.push(...all),
 	).catch((error: Error) => {
 		throw error instanceof GpuError ? error : new GpuError(`${error.message}: update or reload the drivers`);

@@ -2,7 +2,7 @@
 // where it is fastest. Tests go through the dispatcher. Stage 1 of P-1, certificates and checks of proofs interrupt a
 // built-in card's test. Trial factoring and stage 2 have processes of their own, so that they wait for no test.
 import { sum } from "../common/sum.ts";
-import { chooseCard, unreliableCard } from "../engine/card-choice.ts";
+import { exactChoice, matchingCards, unreliableCard } from "../engine/card-choice.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { Card, Engine, EngineOptions, GpuChoice, TestResult, WorkOptions } from "../engine/engine.ts";
 import { EngineError, type FactorOptions, type FactorResult, type FactorSearch, GpuError } from "../engine/engine.ts";
@@ -49,9 +49,8 @@ export interface PipelineSettings extends EngineOptions {
 /** The cards that the values of --gpu stand for; true stands for all usable ones. Rejects with GpuError. */
 export async function findCards(choices: readonly GpuChoice[]): Promise<Card[]> {
 	const all = choices.length === 0 ? [] : await listCards();
-	const chosen = choices.map((choice) => chooseCard(all, choice));
-	const isWanted = ({ isGpu, problem }: Card): boolean => choices.includes(true) && isGpu && problem === undefined;
-	return all.filter((card) => chosen.includes(card) || isWanted(card));
+	const chosen = choices.flatMap((choice) => matchingCards(all, choice));
+	return all.filter((card) => chosen.includes(card));
 }
 
 export async function createPipeline(
@@ -67,8 +66,7 @@ export async function createPipeline(
 	const factoring = await createEngine({ ...options, workers: factorers ?? cardCount, memoryShares });
 	const cards: BuiltInCard[] = [];
 	for (const card of chosen) {
-		// Unlike its number, a card's address stays the same if another card vanishes.
-		const device = { gpu: card.pciAddress ?? card.number, ...(!isNiceForCards && { nice: NORMAL_PRIORITY }) };
+		const device = { gpu: exactChoice(card), ...(!isNiceForCards && { nice: NORMAL_PRIORITY }) };
 		cards.push(new BuiltInCard(card, await createEngine({ ...options, ...device, workers: 1 }), emit));
 	}
 

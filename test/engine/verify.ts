@@ -11,7 +11,7 @@ import { parseArgs } from "node:util";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import type { TestOptions } from "../../src/engine/engine.ts";
 import { isPrime } from "../../src/engine/integers/primes.ts";
-import { KERNEL_CHOICES } from "../../src/engine/limits.ts";
+import { PROCESSOR_KERNELS } from "../../src/engine/limits.ts";
 import { isNative, type KernelName } from "../../src/engine/kernel/variants.ts";
 import { BigIntSquarer } from "../../src/engine/squaring/bigint-squarer.ts";
 import { availableKernels } from "../../src/engine/squaring/kernels.ts";
@@ -58,8 +58,8 @@ const vectors: Vectors = JSON.parse(readFileSync(new URL("./vectors/residues.jso
 const print = (line: string): void => {
 	process.stdout.write(`${line}\n`);
 };
-const chosen = KERNEL_CHOICES.find((choice) => choice === values.kernel);
-if (chosen === undefined) throw new RangeError(`--kernel: one of ${KERNEL_CHOICES.join(", ")}`);
+const chosen = PROCESSOR_KERNELS.find((choice) => choice === values.kernel);
+if (chosen === undefined) throw new RangeError(`--kernel: one of ${PROCESSOR_KERNELS.join(", ")}`);
 const engine = await createEngine({
 	workers: Number(values.workers ?? availableParallelism()),
 	threads: 1,

@@ -4,10 +4,11 @@ import { plainExponent } from "../../common/parsers.ts";
 import { availableParallelism, cpus } from "node:os";
 import { plural } from "../../common/plural.ts";
 import { SHARED_OPTIONS } from "../../options/options.ts";
+import { checkKernel } from "../../options/kernel.ts";
 import { optionGroup } from "../../options/reading.ts";
 import { cardName } from "../../engine/card-choice.ts";
 import type { BenchRow, Card, KernelReport } from "../../engine/engine.ts";
-import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../../engine/limits.ts";
+import { isCardKernel, MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../../engine/limits.ts";
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS, listCards } from "../../engine/measure.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { defineCommand, switchOption } from "../command.ts";
@@ -35,10 +36,11 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	builder: (yargs) => yargs.option("json", switchOption("print a JSON array instead of a table")),
 	examples: [
 		["$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"],
-		["$0 bench --gpu list", "name the graphics cards, and say why one is unusable"],
+		["$0 bench --gpu list", "name the graphics cards"],
 	],
 	handler: async ({ exponents, threads, kernel, gpu }, { json }) => {
-		if (gpu === "list") return printCards(await listCards(), json);
+		if (gpu === "list") return printCards(await listCards({ kernel }), json);
+		checkKernel(kernel, gpu !== null && gpu !== undefined);
 
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;
@@ -77,7 +79,7 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 			...row,
 			days: testSeconds(row) / 86_400,
 			processor,
-			...(row.kernel === "opencl" && { card: usedCard }),
+			...(isCardKernel(row.kernel) && { card: usedCard }),
 			runtime,
 			flags: BENCH_FLAGS,
 		}));
@@ -88,10 +90,16 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 function printCards(cards: readonly Card[], isJson: boolean): void {
 	const describe = (card: Card): string => {
 		const place = card.pciAddress === undefined ? "" : ` at ${card.pciAddress}`;
-		const use = card.isGpu ? "is usable" : `runs on the processor, and is used only with --gpu ${card.number}`;
-		return `${cardName(card)}${place}, driver ${card.driver}, ${card.problem ?? use}`;
+		const size = `${plural(card.units, "unit")}, ${Number((card.memoryBytes / 2 ** 30).toFixed(1))} GiB`;
+		const kind = card.isIntegrated ? ", integrated" : "";
+		const use = card.isGpu ? "" : `, runs on the processor, and is used only with --gpu ${card.number}`;
+		return `${cardName(card)}${place}, ${size}${kind}, driver ${card.driver}, up to M${card.maxExponent}${use}`;
 	};
 	process.stdout.write(`${isJson ? JSON.stringify(cards, null, "\t") : cards.map(describe).join("\n")}\n`);
+
+	// Beside a discrete card, a driver without devices is only left over.
+	const { isGpu, isIntegrated, whyNoOthers } = cards[0]!;
+	if ((!isGpu || isIntegrated) && whyNoOthers !== undefined) process.stderr.write(`${whyNoOthers}\n`);
 }
 
 function parseExponents(text: string): number[] {
@@ -116,5 +124,5 @@ function testSeconds({ exponent, msPerIteration }: BenchRow): number {
 }
 
 function tableLine(exponent: string, length: string, kernel: string, ms: string, test = "", factoring = ""): string {
-	return `${exponent.padStart(11)} ${length.padStart(8)}  ${kernel.padEnd(12)} ${ms.padStart(9)}  ${test.padEnd(17)}  ${factoring}\n`;
+	return `${exponent.padStart(11)} ${length.padStart(8)}  ${kernel.padEnd(14)} ${ms.padStart(9)}  ${test.padEnd(17)}  ${factoring}\n`;
 }

@@ -59,11 +59,11 @@ async function runTask<Result>(
 	const progress = json ? undefined : progressLine({ stream: process.stderr });
 	const onLog: OnWarning = (line, kind) => {
 		if (progress !== undefined) progress.log(line);
-		// Even --json must not hide that a run will take the processor's time.
-		else if (kind === "off-card") process.stderr.write(`${line}\n`);
+		// Even --json must not hide that a run will be slower than the user expects.
+		else if (kind === "off-card" || kind === "other-format") process.stderr.write(`${line}\n`);
 	};
-	const onReady = ({ card }: KernelReport): void => {
-		if (card !== undefined) progress?.log(`${subject}: using ${cardName(card)}`);
+	const onReady = ({ card, kernels }: KernelReport): void => {
+		if (card !== undefined) progress?.log(`${subject}: using ${cardName(card)} with ${kernels[0]}`);
 	};
 
 	const result = await withEngine({ ...settings, onLog, onReady }, (engine, signal) =>
@@ -129,7 +129,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
-		const { type, threads, kernel } = config;
+		const { type, threads } = config;
 		const works = type === null ? ["ll", "prp"] : [type.toLowerCase()];
 		const dataDir = dataDirOfTask(config, (folder) => works.some((work) => hasBegun(folder, exponent, work)));
 
@@ -158,7 +158,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 
 		const request = { kind, factorFirst: false, ...(interim && { iterations: interim }), ...(proof && { proof }) };
 		const outcome = await runTask(
-			{ json: argv.json, subject: `M${exponent}`, threads, ...deviceOptions(config), kernel, dataDir },
+			{ json: argv.json, subject: `M${exponent}`, threads, ...deviceOptions(config), dataDir },
 			(engine, options) => engine.test(exponent, { ...request, ...options }),
 			(result) => [
 				interim === undefined ? testSentence(result) : `M${exponent}: ${interim} iterations`,
@@ -331,6 +331,7 @@ const CERTIFY_OPTIONS = {
 		},
 		aid: { help: "assignment ID for the JSON result: 32 hexadecimal digits", read: parseAid },
 		gpu: GPU_OPTION,
+		kernel: SHARED_OPTIONS.kernel,
 		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 	}),
 	"data-dir": DATA_DIR_OPTION,
@@ -367,6 +368,7 @@ function parseAid(text: string): string {
 const VERIFY_OPTIONS = {
 	...optionGroup("Verify:", {
 		gpu: GPU_OPTION,
+		kernel: SHARED_OPTIONS.kernel,
 		threads: { ...SHARED_OPTIONS.threads, help: "maximum threads" },
 		nice: SHARED_OPTIONS.nice,
 	}),

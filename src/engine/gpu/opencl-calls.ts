@@ -10,6 +10,7 @@ const LIBRARY_REMEDY = "install the card's driver, and on Linux the OpenCL loade
 /** The parameters of each function: i is a 32-bit integer, and p a pointer or a size. */
 const FUNCTIONS = {
 	clGetPlatformIDs: "ipp",
+	clGetPlatformInfo: "pippp",
 	clGetDeviceIDs: "ppipp",
 	clGetDeviceInfo: "pippp",
 	clBuildProgram: "pipppp",
@@ -36,6 +37,8 @@ const CREATORS = {
 };
 /** The codes with which two of the functions report an empty list. */
 const NONE_FOUND: Readonly<Record<string, number>> = { clGetPlatformIDs: -1001, clGetDeviceIDs: -1 };
+/** AMD's driver returns this code for most of its failures. */
+export const OUT_OF_HOST_MEMORY = -6;
 const MAX_TEXT_BYTES = 2 ** 20;
 
 type Value = number | bigint | ArrayBufferView;
@@ -59,6 +62,8 @@ export class DriverError extends Error {
 
 /** Throws GpuError if there is no library. A call that fails throws what `explain` returns. */
 export function loadOpenCl(explain = (error: DriverError): Error => error): OpenCl {
+	if (process.platform === "darwin") throw new GpuError("graphics cards are not supported on macOS: omit --gpu");
+
 	const ffi = loadFfi();
 	if ("reason" in ffi) throw new GpuError(`cannot use a graphics card: ${ffi.reason}: ${ffi.remedy}`);
 

@@ -1,9 +1,9 @@
 // A graphics card, through OpenCL 1.2: its memory, and the kernels that run on it.
 import { cardName } from "../card-choice.ts";
 import { GpuError } from "../engine.ts";
-import { now } from "../host/machine.ts";
-import { ACCESS_REMEDY, type DeviceInfo } from "./devices.ts";
-import { asText, DriverError, loadOpenCl, type OpenCl, readText } from "./opencl-calls.ts";
+import { type DeviceInfo, remedyFor } from "./devices.ts";
+import { KernelQueue, type Marker } from "./kernel-queue.ts";
+import { asText, DriverError, loadOpenCl, type OpenCl, OUT_OF_HOST_MEMORY, readText } from "./opencl-calls.ts";
 
 export type Buffer = bigint & { readonly kind: "buffer" };
 /** A number is passed as a 32-bit integer. */
@@ -28,14 +28,21 @@ export interface CompiledProgram<Name extends string> {
 	readonly release: () => void;
 }
 
+/** The kernels do not compile, or compute wrongly. Those of another format may work. */
+export class KernelError extends GpuError {
+	readonly symptom: string;
+
+	constructor(card: Pick<DeviceInfo, "number" | "name">, symptom: string, remedy: string) {
+		super(`${cardName(card)} ${symptom}: ${remedy}`);
+		this.symptom = symptom;
+	}
+}
+
 // Constants of the OpenCL specification.
 const [READ_WRITE, BLOCKING, BUILD_LOG, EVENT_STATUS] = [1n, 1, 0x1183, 0x11d3];
-const OUT_OF_MEMORY = new Set([-4, -6, -61]);
+const BUILD_FAILURE = -11;
+const OUT_OF_CARD_MEMORY = new Set([-4, -61]);
 
-/** The sleep between two looks at a busy card grows with the wait. NVIDIA's own way to wait keeps a core busy. */
-const POLL_MS = { min: 0.05, max: 2 };
-/** With more kernels in its queue, NVIDIA's driver also keeps a core busy. */
-const MAX_QUEUED = 400;
 /** A card that has not finished its queue in this time hangs. The slowest need a few seconds. */
 const HANG_MS = 120_000;
 
@@ -46,10 +53,7 @@ export class Device {
 	readonly #context: bigint;
 	readonly #queue: bigint;
 	readonly #hangMs: number;
-	readonly #sleeper = new Int32Array(new SharedArrayBuffer(4));
-	/** The number of kernels since the last marker, and that marker. */
-	#queued = 0;
-	#marker: bigint | undefined;
+	readonly #kernels = new KernelQueue(() => this.#mark());
 	/** A test, its proof and the proof's check all use the same program, which takes seconds to compile. */
 	#latest: { readonly source: string; readonly program: bigint } | undefined;
 
@@ -73,13 +77,13 @@ export class Device {
 
 	/** Waits for the kernels that have been started, and then writes. */
 	write(buffer: Buffer, from: ArrayBufferView): void {
-		this.#finish();
+		this.#kernels.finish();
 		this.#cl.clEnqueueWriteBuffer(this.#queue, buffer, BLOCKING, 0, from.byteLength, from, 0, 0, 0);
 	}
 
 	/** Waits for the kernels that have been started, and then reads. */
 	read<View extends ArrayBufferView>(buffer: Buffer, into: View): View {
-		this.#finish();
+		this.#kernels.finish();
 		this.#cl.clEnqueueReadBuffer(this.#queue, buffer, BLOCKING, 0, into.byteLength, into, 0, 0, 0);
 		return into;
 	}
@@ -117,8 +121,7 @@ export class Device {
 		} catch (cause) {
 			const log = readText((size, into) => cl.clGetProgramBuildInfo(program, this.info.id, BUILD_LOG, size, into, 0));
 			const reason = /^.*error.*$/im.exec(log)?.[0] ?? log.trim().split("\n")[0];
-			if (!reason) throw cause;
-			throw this.#failure(`cannot compile the kernels (${reason.trim()}): update its driver, or omit --gpu`);
+			throw reason ? this.#uncompiled(reason.trim()) : cause;
 		}
 	}
 
@@ -140,54 +143,44 @@ export class Device {
 			previous = args;
 
 			enqueue();
-			if (++this.#queued === MAX_QUEUED / 2) this.#waitForOlderKernels();
+			this.#kernels.add();
 		};
 	}
 
-	/** Queues a marker, and waits for the one before. The card meanwhile has the kernels between the two. */
-	#waitForOlderKernels(): void {
-		const older = this.#marker;
-		this.#marker = this.#mark();
-		if (older !== undefined) this.#waitFor(older);
-	}
-
-	#finish(): void {
-		if (this.#queued > 0) this.#waitForOlderKernels();
-		if (this.#marker !== undefined) this.#waitFor(this.#marker);
-		this.#marker = undefined;
-	}
-
-	#mark(): bigint {
-		const event = new BigUint64Array(1);
-		this.#cl.clEnqueueMarker(this.#queue, event);
+	#mark(): Marker {
+		const created = new BigUint64Array(1);
+		this.#cl.clEnqueueMarker(this.#queue, created);
 		this.#cl.clFlush(this.#queue);
-		this.#queued = 0;
-		return event[0]!;
-	}
 
-	#waitFor(event: bigint): void {
-		const status = new Int32Array(1);
+		const [event, status] = [created[0]!, new Int32Array(1)];
 		const update = this.#cl.prepare("clGetEventInfo", event, EVENT_STATUS, status.byteLength, status, 0);
-		const started = now();
+		return (waitedMs) => {
+			// The status counts down to 0, and is negative after a failure.
+			update();
+			if (status[0]! > 0 && waitedMs > this.#hangMs) throw this.#stopped("it does not answer");
+			if (status[0]! > 0) return false;
 
-		// The status counts down to 0, and is negative after a failure.
-		for (update(); status[0]! > 0; update()) {
-			const waitedMs = now() - started;
-			if (waitedMs > this.#hangMs) throw this.#stopped("it does not answer");
-			Atomics.wait(this.#sleeper, 0, 0, Math.min(POLL_MS.max, POLL_MS.min + waitedMs / 8));
-		}
-
-		this.#cl.clReleaseEvent(event);
-		if (status[0]! < 0) throw this.#explain(new DriverError(status[0]!, "a kernel"));
+			this.#cl.clReleaseEvent(event);
+			if (status[0]! < 0) throw this.#explain(new DriverError(status[0]!, "a kernel"));
+			return true;
+		};
 	}
 
-	#explain({ code, message }: DriverError): GpuError {
-		if (OUT_OF_MEMORY.has(code)) {
+	#explain(error: DriverError): GpuError {
+		const { code, message } = error;
+		if (code === BUILD_FAILURE) return this.#uncompiled(message);
+		if (OUT_OF_CARD_MEMORY.has(code)) {
 			return this.#failure(`has too little free memory (${message}): end other programs on it, or omit --gpu`);
 		}
-		if (this.#queue === undefined) return this.#failure(`cannot be opened (${message}): ${ACCESS_REMEDY}`);
+		if (this.#queue === undefined || code === OUT_OF_HOST_MEMORY) {
+			return this.#failure(`cannot be opened (${message}): ${remedyFor(error)}`);
+		}
 
 		return this.#stopped(message);
+	}
+
+	#uncompiled(reason: string): KernelError {
+		return new KernelError(this.info, `cannot compile the kernels (${reason})`, "update its driver, or omit --gpu");
 	}
 
 	#stopped(reason: string): GpuError {

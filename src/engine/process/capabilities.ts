@@ -7,6 +7,7 @@ import { loadFactorKernel } from "../factoring/factor-kernel.ts";
 import type { CardSquarers } from "../gpu/card-squarers.ts";
 import { CostModel } from "../host/cost-model.ts";
 import { CRASH_LIMITS } from "../host/flags.ts";
+import { processorKernel } from "../limits.ts";
 import { findKernels, laneKernel, whySlow } from "../squaring/kernels.ts";
 import { type LaneKernelName, lanesOf } from "../kernel/variants.ts";
 import { lengthFor } from "../squaring/lengths.ts";
@@ -24,7 +25,8 @@ export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
  * chose a kernel or a card that cannot be used here.
  */
 export async function findCapabilities(settings: ComputeSettings, onLog: OnWarning) {
-	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, maxMemoryBytes, slotShare } = settings;
+	const { threads, workers, dataDir, crashCount, memoryBytes, maxMemoryBytes, slotShare } = settings;
+	const choice = processorKernel(settings.kernel);
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
@@ -43,8 +45,9 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });
 	const lanes = allowsFused ? laneSupport(laneKernel({ native: allowsNative }), kernels, onCard) : undefined;
 
+	const onProcessor = kernels.first === undefined ? ["bigint"] : kernels.usable;
 	const report: KernelReport = {
-		kernels: kernels.first === undefined ? ["bigint"] : kernels.usable,
+		kernels: onCard === undefined ? onProcessor : [onCard.kernel, ...onProcessor],
 		refused: kernels.refused,
 		whySlow: allowsNative && !isNamed && onCard === undefined ? whySlow() : undefined,
 		card: onCard?.card,
@@ -54,14 +57,14 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 
 /** The code for cards is loaded only if the user has chosen one. */
 async function openCard(
-	{ gpu, timerScale }: Pick<ComputeSettings, "gpu" | "timerScale">,
+	{ gpu, kernel, timerScale }: ComputeSettings,
 	processor: SquarerSource,
 	onLog: OnWarning,
 ): Promise<CardSquarers | undefined> {
 	if (gpu === undefined) return undefined;
 
 	const { CardSquarers } = await import("../gpu/card-squarers.ts");
-	return new CardSquarers({ gpu, timerScale }, processor, onLog);
+	return new CardSquarers({ gpu, kernel, timerScale }, processor, onLog);
 }
 
 /** What is needed to test several small exponents side by side, one in each SIMD lane. */
@@ -87,7 +90,7 @@ function trustedKernels({ kernel: choice, crashCount }: ComputeSettings): Truste
 		return new TrustedKernels(crashCount >= CRASH_LIMITS.transform ? [] : ["wasm-128"]);
 	}
 	return preferChosenKernel(
-		crashCount > 0 ? "auto" : choice,
+		crashCount > 0 ? "auto" : processorKernel(choice),
 		findKernels({ native: crashCount < CRASH_LIMITS.machineCode }),
 	);
 }

@@ -7,7 +7,7 @@ import { measureNsPerK } from "../factoring/trial-factoring.ts";
 import type { CardSquarers } from "../gpu/card-squarers.ts";
 import { suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import type { KernelName } from "../kernel/variants.ts";
-import type { KernelChoice } from "../limits.ts";
+import { isCardKernel, type KernelChoice, processorKernel } from "../limits.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
 import { runSequence } from "../sequence/sequence-run.ts";
 import { availableKernels, findKernels } from "../squaring/kernels.ts";
@@ -44,11 +44,11 @@ async function answer(order: MeasureOrder): Promise<void> {
 
 async function rowsFor(order: MeasureOrder): Promise<Iterable<object> | AsyncIterable<object>> {
 	if ("list" in order) {
-		const { cardOf, listDevices } = await import("../gpu/devices.ts");
-		return [listDevices().map(cardOf)];
+		const [{ cardOf }, { listDevices }] = [await import("../gpu/card-squarers.ts"), await import("../gpu/devices.ts")];
+		return [listDevices().map((info) => cardOf(info, order.kernel))];
 	}
 
-	const card = order.gpu === undefined ? undefined : await openCard(order.gpu);
+	const card = order.gpu === undefined ? undefined : await openCard(order.gpu, order.kernel);
 	return "exponents" in order ? bench(order, card) : torture(order, card);
 }
 
@@ -57,11 +57,11 @@ function send(message: object): void {
 	process.send?.(message, undefined, undefined, (error) => error !== null && process.exit());
 }
 
-async function openCard(gpu: GpuChoice): Promise<CardSquarers> {
+async function openCard(gpu: GpuChoice, kernel: KernelChoice): Promise<CardSquarers> {
 	const { CardSquarers } = await import("../gpu/card-squarers.ts");
 	const kernels = preferChosenKernel("auto", findKernels({ native: true }));
 	const processor = new SquarerSource({ threads: 1, kernels, plans: new PlanFile({ dataDir: null }) });
-	return new CardSquarers({ gpu }, processor, (line) => send({ line } satisfies MeasureNote));
+	return new CardSquarers({ gpu, kernel }, processor, (line) => send({ line } satisfies MeasureNote));
 }
 
 /** The speed of trial factoring is measured from 2^65 to 2^66. */
@@ -71,13 +71,15 @@ function* bench(
 	{ exponents, threads, kernel: choice }: BenchOrder,
 	card?: CardSquarers,
 ): Generator<KernelReport | BenchRow> {
-	const report = kernelsFor(choice);
-	yield { ...report, card: card?.card };
+	const report = kernelsFor(processorKernel(choice));
+	const isUsable = report.kernels.length > 0;
+	yield card && isUsable ? { ...report, kernels: [card.kernel, ...report.kernels], card: card.card } : report;
+
 	const factorKernel = loadFactorKernel({ choice });
-	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
+	for (const exponent of isUsable ? exponents : []) {
 		const { length, kernel, msPerIteration } =
 			card?.measure(exponent) ?? tune(exponent, { threads, kernels: report.kernels });
-		if (kernel !== "opencl") card?.tellOutOfRange(exponent);
+		if (!isCardKernel(kernel)) card?.tellOutOfRange(exponent);
 
 		// The candidates are 2kp + 1, so the range from 2^65 to 2^66 contains 2^64 / p values of k.
 		const factoringSeconds =
@@ -128,11 +130,13 @@ interface Row {
 }
 
 async function* torture(order: TortureOrder, card?: CardSquarers): AsyncGenerator<TortureRow> {
-	const { worker, workers, seconds, nice } = order;
+	const { worker, workers, seconds, nice, kernel } = order;
 	trySetPriority(nice);
 	suspendWithParent();
 
-	const rows = card === undefined ? processorRows() : cardRows(card, Math.min(CARD_ROW_MS, 1_000 * seconds));
+	const rows = card === undefined ? processorRows(kernel) : cardRows(card, Math.min(CARD_ROW_MS, 1_000 * seconds));
+	if (rows.length === 0) return send({ failure: `--kernel ${kernel} cannot be used here` } satisfies MeasureNote);
+
 	const started = performance.now();
 	for (let i = worker; performance.now() - started < seconds * 1000; i += workers) {
 		yield testRow(rows[(i * STRIDE) % rows.length]!).catch((error: Error) => {
@@ -141,7 +145,7 @@ async function* torture(order: TortureOrder, card?: CardSquarers): AsyncGenerato
 	}
 }
 
-function processorRows(): Row[] {
+function processorRows(choice: KernelChoice): Row[] {
 	const lengths = LENGTHS.filter((length) => length >= MIN_LENGTH && length <= MAX_LENGTH);
 	const rowFor = (kernel: KernelName, length: number): Row => {
 		const exponent = Math.floor(largestExponent(length, kernel) * EXPONENT_SHARE);
@@ -150,12 +154,13 @@ function processorRows(): Row[] {
 			squarings: () => Math.ceil(ROW_NS / NS_PER_WORD / length),
 		};
 	};
-	return availableKernels().flatMap((kernel) => lengths.map((length) => rowFor(kernel, length)));
+	const kernels = availableKernels().filter((kernel) => choice === "auto" || kernel.startsWith(choice));
+	return kernels.flatMap((kernel) => lengths.map((length) => rowFor(kernel, length)));
 }
 
 function cardRows(card: CardSquarers, rowMs: number): Row[] {
-	return card.lengths.map((length) => ({
-		create: () => card.withLength(Math.floor(largestExponent(length) * EXPONENT_SHARE), length),
+	return card.limits.map((limit) => ({
+		create: () => card.different(Math.floor(limit * EXPONENT_SHARE), 0),
 		squarings: (squarer) => Math.ceil(rowMs / new SquaringTimer(squarer, rowMs / 100).fastest()),
 	}));
 }

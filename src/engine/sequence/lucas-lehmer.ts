@@ -61,7 +61,7 @@ export class LucasLehmer extends Sequence {
 		if (this.iteration <= Math.max(this.verified.iteration, this.#resumedAt)) return false;
 		const hasPassed = (factor: number, since: number): boolean => now() - since >= factor * this.#checkMs;
 		// A card may finish a whole test in less than that interval.
-		const isCardsTest = this.squarer.kernel === "opencl" && this.iterations === this.exponent - 2;
+		const isCardsTest = this.squarer.cardLimits !== undefined && this.iterations === this.exponent - 2;
 		if (this.iteration === this.iterations) return isCardsTest || hasPassed(LAST_INTERVAL_FACTOR, this.#lastCheckAt);
 		return hasPassed(INTERVAL_FACTOR, this.#lastCheckAt) && hasPassed(FIRST_INTERVAL_FACTOR, this.#startedAt);
 	}

@@ -24,12 +24,20 @@ export const ROUND_OFF_LIMIT = 0.4;
  */
 export const CHECKED_ROUND_OFF_LIMIT = 0.49;
 
+/** The largest exponents of a transform, without and with the Gerbicz check. */
+export interface ExponentLimits {
+	readonly unchecked: number;
+	readonly checked: number;
+}
+
 export interface Squarer {
 	readonly exponent: number;
 	/** The number of words into which the transform splits a residue, or 0 for BigInt. */
 	readonly transformLength: number;
 	/** The name of the code that squares, such as "bigint" or "wasm-fma-256". */
 	readonly kernel: string;
+	/** Only a squarer on a graphics card has these, which depend on its number format. */
+	readonly cardLimits?: ExponentLimits;
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;

@@ -47,11 +47,11 @@ it.for([
 });
 
 it.each([
-	["bigint", false],
-	["opencl", true],
-])("a Lucas-Lehmer test that takes no time on %s ends with the Jacobi check: %s", (kernel, isChecked) => {
+	["the processor", undefined, false],
+	["a card", { unchecked: 127, checked: 127 }, true],
+])("a Lucas-Lehmer test that takes no time on %s ends with the Jacobi check, or not", (_, cardLimits, isChecked) => {
 	startClock();
-	const sequence = new LucasLehmer({ squarer: Object.assign(new BigIntSquarer(127), { kernel }), iterations: 125 });
+	const sequence = new LucasLehmer({ squarer: Object.assign(new BigIntSquarer(127), { cardLimits }), iterations: 125 });
 	sequence.advance(125);
 	expect(sequence.checkDue).toBe(isChecked);
 });
