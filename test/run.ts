@@ -11,6 +11,7 @@ const FILES: Record<string, Record<string, string>> = {
 	},
 	verify: {
 		arm: "test/end-to-end/arm/verify.sh",
+		cards: "test/engine/gpu/verify.ts",
 		engine: "test/engine/verify.ts",
 		events: "test/events/verify.ts",
 		factors: "test/engine/factoring/verify.ts",

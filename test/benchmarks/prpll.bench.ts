@@ -4,10 +4,12 @@
 //
 //   --exponents P,P           replaces the default exponents
 //   --gpu 0 --device 0        the card's number here, and in PRPLL
+//   --kernel opencl-fixed     our number format; default: the faster one
+//   --fft 1:512:8:512         PRPLL's transform; default: its own choice
 //   --seconds 30 --rounds 3   the length of a run after its first report, and the pairs of runs
 //
 // Both run a PRP test with its checks, saves and proof residues, timed by the wall clock between two of their reports.
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,9 +17,13 @@ import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { gpuChoice } from "../../src/common/gpu-choice.ts";
+import { cardName, chooseCard } from "../../src/engine/card-choice.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import { bench } from "../../src/engine/measure.ts";
+import type { BenchRow } from "../../src/engine/engine.ts";
+import { KERNEL_CHOICES } from "../../src/engine/limits.ts";
+import { bench, listCards } from "../../src/engine/measure.ts";
 import { defaultPower } from "../../src/engine/proof-power.ts";
+import { oneOf } from "../../src/options/values.ts";
 import { mean, withInterval } from "./race/interval.ts";
 
 const { values: options, positionals } = parseArgs({
@@ -26,6 +32,8 @@ const { values: options, positionals } = parseArgs({
 		exponents: { type: "string", default: "25000009,83000011,136279841,160000003" },
 		gpu: { type: "string", default: "true" },
 		device: { type: "string", default: "0" },
+		kernel: { type: "string", default: "auto" },
+		fft: { type: "string" },
 		seconds: { type: "string", default: "30" },
 		rounds: { type: "string", default: "3" },
 	},
@@ -37,6 +45,7 @@ if (positionals.length !== 1) {
 
 const prpll = resolve(process.env["INIT_CWD"] ?? ".", positionals[0]!);
 const gpu = gpuChoice(options.gpu);
+const kernel = oneOf(KERNEL_CHOICES)(options.kernel);
 
 /** Measures the speed between the first report and the first one that comes --seconds later. */
 class Stopwatch {
@@ -57,17 +66,22 @@ class Stopwatch {
 	}
 }
 
-async function timeBareSquarings(exponent: number): Promise<number> {
-	let microseconds = Number.NaN;
-	await bench({ exponents: [exponent], threads: 1, kernel: "auto", gpu }, (row) => {
-		microseconds = 1_000 * row.msPerIteration;
-	});
-	return microseconds;
+async function timeBareSquarings(exponent: number): Promise<BenchRow> {
+	const rows: BenchRow[] = [];
+	await bench({ exponents: [exponent], threads: 1, kernel, gpu }, (row) => rows.push(row));
+	return rows[0]!;
 }
 
 async function timeOurs(exponent: number): Promise<Stopwatch> {
 	using folder = mkdtempDisposableSync(join(tmpdir(), "gimps-race-"));
-	const engine = await createEngine({ workers: 1, threads: 1, gpu, dataDir: folder.path, onLog: console.error });
+	const engine = await createEngine({
+		workers: 1,
+		threads: 1,
+		gpu,
+		kernel,
+		dataDir: folder.path,
+		onLog: console.error,
+	});
 	const watch = new Stopwatch();
 	try {
 		await engine.test(exponent, {
@@ -91,8 +105,11 @@ async function timePrpll(exponent: number): Promise<number> {
 		cpSync(join(dirname(prpll), name), join(folder.path, name));
 	}
 
-	// Into a pipe, PRPLL would write its lines late.
+	// A tuned PRPLL would log only every million squarings.
 	const args = ["-dir", folder.path, "-device", options.device, "-prp", exponent, "-proof", defaultPower(exponent)];
+	args.push("-log", 20_000, ...(options.fft === undefined ? [] : ["-fft", options.fft]));
+
+	// Into a pipe, PRPLL would write its lines late.
 	const child = spawn("stdbuf", ["-oL", prpll, ...args.map(String)], { stdio: ["ignore", "pipe", "inherit"] });
 	const watch = new Stopwatch();
 	watch.signal.addEventListener("abort", () => child.kill("SIGKILL"));
@@ -110,9 +127,23 @@ async function timePrpll(exponent: number): Promise<number> {
 	return watch.microseconds;
 }
 
+/** PRPLL's help lists its devices. */
+function prpllCard(): string {
+	using folder = mkdtempDisposableSync(join(tmpdir(), "gimps-race-"));
+	const { stdout, error } = spawnSync(prpll, ["-h"], { cwd: folder.path, encoding: "utf8" });
+	if (error !== undefined) throw error;
+
+	// A long name continues on the next line.
+	const entry = new RegExp(`^ *${options.device} : .*(\\n {4}.*)?`, "m").exec(stdout)?.[0];
+	return entry?.trim().replaceAll(/\s+/g, " ") ?? `${options.device}, which its help does not list`;
+}
+
+console.log(`We use ${cardName(chooseCard(await listCards(), gpu))}. PRPLL uses device ${prpllCard()}.`);
 if (!existsSync(join(dirname(prpll), "tune.txt"))) console.log("PRPLL is untuned: run it with -tune in its folder.");
 console.log("Microseconds per squaring.\n");
-console.log("| exponent | bare squarings | our test | its cores | PRPLL | ours : PRPLL |\n|---|---|---|---|---|---|");
+console.log(
+	"| exponent | kernel | bare squarings | our test | its cores | PRPLL | ours : PRPLL |\n|---|---|---|---|---|---|---|",
+);
 for (const exponent of options.exponents.split(",").map(Number)) {
 	const bare = await timeBareSquarings(exponent);
 	const rounds = [];
@@ -123,6 +154,7 @@ for (const exponent of options.exponents.split(",").map(Number)) {
 
 	const [ours, cores, theirs] = ["ours", "cores", "theirs"].map((name) => mean(rounds.map((round) => round[name])));
 	const ratio = withInterval(rounds.map((round) => round.ours / round.theirs));
-	const cells = [exponent, bare.toFixed(1), ours.toFixed(1), cores.toFixed(3), theirs.toFixed(1), ratio];
+	const times = [(1_000 * bare.msPerIteration).toFixed(1), ours.toFixed(1), cores.toFixed(3), theirs.toFixed(1)];
+	const cells = [exponent, bare.kernel, ...times, ratio];
 	console.log(`| ${cells.join(" | ")} |`);
 }
