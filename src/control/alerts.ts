@@ -1,13 +1,14 @@
 // Runs the owner's commands --on-prime and --on-warning, for a node and for `gimps-node work`. An alert counts as sent
 // only when its command has succeeded. Until then it is retried, and a restart may repeat it but never loses it.
-import { spawn } from "node:child_process";
-import { setTimeout as sleep } from "node:timers/promises";
+import { accessSync, constants } from "node:fs";
+import { attempt } from "../common/attempt.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { sanitize } from "../common/printable-name.ts";
-import { stderrForProgram } from "../platform/messages.ts";
+import type { NodeConfig } from "../options/options.ts";
 import type { NodeWarningKind, WorkWarningKind } from "../status/warning-kinds.ts";
 import type { Answer } from "./channel.ts";
 import { readMarker, setMarker } from "./markers.ts";
+import { runInShell } from "./shell-command.ts";
 
 /** Time is counted in checks, so that it stands still while the machine sleeps. */
 const CHECK_INTERVAL_MS = 10_000;
@@ -24,29 +25,38 @@ const FLAPPING = { withinMs: 86_400_000, waitMs: 3_600_000 };
 /** A hanging --on-warning is ended, so that it can be retried. --on-prime may take days, to verify the prime. */
 const WARNING_TIMEOUT_MS = 600_000;
 /** Less than the time for which a command waits for its answer (channel.ts). */
-const TEST_WAIT_SECONDS = 15;
+const TEST_TIMEOUT_MS = 15_000;
 const TEST_VARIABLES = {
 	"on-prime": { GIMPS_EXPONENT: "TEST", GIMPS_IS_NEW: "false" },
 	"on-warning": { GIMPS_WARNING_KIND: "test", GIMPS_WARNING: "TEST from gimps-node test-alerts: nothing is wrong." },
 };
 const SUCCESS = "exit code 0";
 
-/** One cause, such as a full disk, raises several kinds of warnings. Those count as the kind that they map to. */
-const SAME_TROUBLE: ReadonlyMap<string, string> = new Map<NodeWarningKind | WorkWarningKind, NodeWarningKind>([
-	["save_failed", "storage_failing"],
-	["proof_failed", "storage_failing"],
-	["proof_disk_full", "storage_failing"],
-	["status_unwritable", "storage_failing"],
-	["computation_failed", "hung"],
-	["stalled", "hung"],
-	["unstable_link", "no_peers"],
+type Kind = NodeWarningKind | WorkWarningKind;
+
+const WRITE_FAILURES: readonly Kind[] = ["storage_failing", "save_failed", "status_unwritable"];
+/**
+ * One cause, such as a full disk, raises several kinds of warnings. A warning is not sent if it begins together with one
+ * of the kinds that it maps to. Those are at least as bad, and the worst comes first.
+ */
+const CAUSES: ReadonlyMap<string, readonly string[]> = new Map<Kind, readonly Kind[]>([
+	...WRITE_FAILURES.map((kind) => [kind, WRITE_FAILURES] as const),
+	["proof_failed", WRITE_FAILURES],
+	["proof_disk_full", [...WRITE_FAILURES, "proof_failed"]],
+	["computation_failed", ["hung"]],
+	["unstable_link", ["no_peers"]],
 ]);
+/** Warnings this far apart still begin together, because a full disk shows in each file only at its next write. */
+const TOGETHER_MS = 1_800_000;
+/** These kinds repeat one trouble for each test or peer that it affects. Every other sentence is a case of its own. */
+const ONE_CASE: ReadonlySet<string> = new Set<Kind>(["proof_disk_full", "unstable_link"]);
+const OFFLINE: ReadonlySet<string> = new Set<Kind>(["no_peers", "unstable_link"]);
 
 type Hook = keyof typeof TEST_VARIABLES;
 type Variables = Readonly<Record<string, string>>;
 
 interface AlertOptions {
-	readonly config: Readonly<Record<Hook, string | null>> & { readonly timerScale?: number | undefined };
+	readonly config: Readonly<Record<Hook, string | null>> & Pick<NodeConfig, "timerScale" | "commandFolders">;
 	/** The data folder, where marker files record the sent warnings and the unsent primes. */
 	readonly folder: string;
 	/**
@@ -59,7 +69,7 @@ interface AlertOptions {
 }
 
 interface Trouble {
-	/** How many cases the owner knows of. Each silent member is a case, and any other trouble is a single one. */
+	/** How many cases the owner knows of. For example, each dead card is a case. */
 	sent: number;
 	/** When the last two alerts were sent, in Unix milliseconds. */
 	times: readonly number[];
@@ -78,7 +88,7 @@ interface Delivery {
 export class Alerts {
 	readonly #options: AlertOptions;
 	readonly #troubles = new Map<string, Trouble>();
-	/** The alerts that have not succeeded yet, by trouble or exponent. */
+	/** The alerts that have not succeeded yet, by kind or exponent. */
 	readonly #deliveries = new Map<string | number, Delivery>();
 	readonly #unsentPrimes: Set<number>;
 	#timer: NodeJS.Timeout | undefined;
@@ -113,12 +123,8 @@ export class Alerts {
 
 	/** Runs both commands with a test message. The answer is a refusal unless there is a command, and none fails. */
 	async test(): Promise<Answer> {
-		const tryOut = async (hook: Hook): Promise<string> => {
-			const command = this.#options.config[hook];
-			if (!command) return "not set";
-			const late = sleep(1_000 * TEST_WAIT_SECONDS, `still running after ${TEST_WAIT_SECONDS} s`, { ref: false });
-			return Promise.race([run(command, TEST_VARIABLES[hook]), late]);
-		};
+		const tryOut = async (hook: Hook): Promise<string> =>
+			this.#options.config[hook] ? this.#run(hook, TEST_VARIABLES[hook], TEST_TIMEOUT_MS) : "not set";
 		const ends = await Promise.all([tryOut("on-prime"), tryOut("on-warning")]);
 
 		const isWorking = ends.includes(SUCCESS) && ends.every((end) => end === SUCCESS || end === "not set");
@@ -133,35 +139,47 @@ export class Alerts {
 
 		const { texts, counts } = read();
 		const rest = [...texts];
-		const warnings = Object.entries(counts).map(([kind, count]) => ({ kind, texts: rest.splice(0, count) }));
-		for (const [name, related] of Map.groupBy(warnings, ({ kind }) => SAME_TROUBLE.get(kind) ?? kind)) {
-			const warning = related.find((each) => each.texts.length > 0) ?? related[0]!;
-			if (name !== "alert_failed") void this.#checkTrouble(name, warning.kind, warning.texts);
+		for (const [kind, count] of Object.entries(counts)) {
+			const ofKind = rest.splice(0, count);
+			if (kind !== "alert_failed") void this.#checkTrouble(kind, ofKind);
 		}
 	}
 
-	async #checkTrouble(name: string, kind: string, texts: readonly string[]): Promise<void> {
-		const { folder, config } = this.#options;
-		const { timerScale = 1 } = config;
-		const trouble = this.#troubles.get(name) ?? readTrouble(folder, name);
-		this.#troubles.set(name, trouble);
-		const record = (sent: number, times: readonly number[]): void => {
+	async #checkTrouble(kind: string, texts: readonly string[]): Promise<void> {
+		const trouble = this.#troubleOf(kind);
+		const record = (sent: number, times = trouble.times): void => {
 			Object.assign(trouble, { sent, times });
-			setMarker(folder, `warned-${name}`, true, [sent, ...times].map(String));
+			setMarker(this.#options.folder, `warned-${kind}`, true, [sent, ...times].map(String));
 		};
 
-		const cases = name === "member_silent" ? texts.length : Math.min(texts.length, 1);
+		const cases = ONE_CASE.has(kind) ? Math.min(texts.length, 1) : texts.length;
 		const { more, fewer } = trouble.checks;
 		trouble.checks = { more: cases > trouble.sent ? more + 1 : 0, fewer: cases < trouble.sent ? fewer + 1 : 0 };
-		if (trouble.checks.fewer >= CHECKS_TO_LAST) record(cases, trouble.times);
-		if (cases <= trouble.sent && this.#deliveries.get(name)?.checksToWait !== Infinity) this.#deliveries.delete(name);
-		if (trouble.checks.more < (name === "no_peers" ? CHECKS_TO_LAST_OFFLINE : CHECKS_TO_LAST)) return;
+		if (trouble.checks.fewer >= CHECKS_TO_LAST) record(cases);
+		if (cases <= trouble.sent && this.#deliveries.get(kind)?.checksToWait !== Infinity) this.#deliveries.delete(kind);
+		if (trouble.checks.more < (OFFLINE.has(kind) ? CHECKS_TO_LAST_OFFLINE : CHECKS_TO_LAST)) return;
 
-		const [last = Infinity, before = Infinity] = trouble.times.map((time) => Math.abs(Date.now() - time) / timerScale);
-		if (before < FLAPPING.withinMs && last < FLAPPING.waitMs) return;
+		// Leave the alert to a cause that has just been sent, and wait for a worse one that may be about to be.
+		const causes = CAUSES.get(kind) ?? [];
+		const worse = causes.includes(kind) ? causes.slice(0, causes.indexOf(kind)) : causes;
+		const isJustSent = ({ sent, times }: Trouble): boolean => sent > 0 && this.#ageOf(times[0]) < TOGETHER_MS;
+		if (causes.some((cause) => isJustSent(this.#troubleOf(cause)))) return record(cases);
+		if (worse.some((cause) => this.#troubleOf(cause).checks.more > 0)) return;
+
+		const [last, before] = trouble.times;
+		if (this.#ageOf(before) < FLAPPING.withinMs && this.#ageOf(last) < FLAPPING.waitMs) return;
 
 		const variables = { GIMPS_WARNING_KIND: kind, GIMPS_WARNING: sanitize(texts.join(" ")) };
-		if (await this.#send(name, "on-warning", variables)) record(cases, [Date.now(), ...trouble.times.slice(0, 1)]);
+		if (await this.#send(kind, "on-warning", variables)) record(cases, [Date.now(), ...trouble.times.slice(0, 1)]);
+	}
+
+	#troubleOf(kind: string): Trouble {
+		if (!this.#troubles.has(kind)) this.#troubles.set(kind, readTrouble(this.#options.folder, kind));
+		return this.#troubles.get(kind)!;
+	}
+
+	#ageOf(time = Infinity): number {
+		return Math.abs(Date.now() - time) / (this.#options.config.timerScale ?? 1);
 	}
 
 	async #sendPrime(exponent: number): Promise<void> {
@@ -187,8 +205,7 @@ export class Alerts {
 
 		delivery.checksToWait = Infinity;
 		this.#deliveries.set(subject, delivery);
-		const signal = hook === "on-warning" ? AbortSignal.timeout(WARNING_TIMEOUT_MS) : undefined;
-		const end = await run(this.#options.config[hook]!, variables, signal);
+		const end = await this.#run(hook, variables, hook === "on-warning" ? WARNING_TIMEOUT_MS : undefined);
 		if (end === SUCCESS) return this.#deliveries.delete(subject);
 
 		delivery.failure = end;
@@ -196,24 +213,19 @@ export class Alerts {
 		this.#options.onFailure(end, typeof subject === "number" ? subject : undefined);
 		return false;
 	}
+
+	#run(hook: Hook, variables: Variables, timeoutMs: number | undefined): Promise<string> {
+		const { config, folder } = this.#options;
+		const given = config.commandFolders?.[hook];
+		// The loss of its folder must not silence a command that needs no file there.
+		const isLost = given !== undefined && attempt(() => accessSync(given, constants.X_OK), null) === null;
+		const launch = { variables, timeoutMs, cwd: isLost ? folder : given };
+		return runInShell(config[hook]!, launch).catch((error: Error) => error.message);
+	}
 }
 
 /** An empty marker, as on a full disk, stands for one case. */
-function readTrouble(folder: string, name: string): Trouble {
-	const [sent = 1, ...times] = readMarker(folder, `warned-${name}`)?.map((line) => Number(line) || 0) ?? [0];
+function readTrouble(folder: string, kind: string): Trouble {
+	const [sent = 1, ...times] = readMarker(folder, `warned-${kind}`)?.map((line) => Number(line) || 0) ?? [0];
 	return { sent, times, checks: { more: 0, fewer: 0 } };
-}
-
-/** Resolves with how the command has ended. It may outlive this process. */
-function run(command: string, variables: Variables, signal?: AbortSignal): Promise<string> {
-	return new Promise<string>((resolve, reject) => {
-		// The command's output goes to stderr, because stdout carries the log or the results.
-		const output = stderrForProgram();
-		const env = { ...process.env, ...variables };
-		const child = spawn(command, { shell: true, env, stdio: ["ignore", output, output], windowsHide: true, signal });
-		if (output !== 2) output.destroy();
-
-		child.on("error", reject).on("exit", (code, killedBy) => resolve(killedBy ?? `exit code ${code}`));
-		child.unref();
-	}).catch((error: Error) => (signal?.aborted === true ? "timed out" : error.message));
 }

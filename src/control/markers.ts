@@ -1,4 +1,4 @@
-// Marker files: files in the data folder that make a user's `pause` or `leave`, or the state of an alert,
+// Marker files: files in the data folder that make a user's `pause` or `leave`, a command, or the state of an alert
 // survive a restart. Many are empty.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { formatTime } from "../status/describe/overview-parts.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { describeFileError } from "./channel.ts";
 
-export type Marker = "paused" | "leaving" | "unsent-primes" | `joined-${string}` | `warned-${string}`;
+export type Marker = "paused" | "leaving" | "last-command" | "unsent-primes" | `joined-${string}` | `warned-${string}`;
 
 export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker)) && (marker !== "paused" || Date.now() < pauseEndIn(folder));

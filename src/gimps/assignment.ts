@@ -196,6 +196,7 @@ function parseLucasLehmer(
 	keyword: keyof typeof TESTS_SAVED,
 	{ aid, hints, bounds, fields }: LineParts,
 ): TestAssignment {
+	refuseKnownFactors(fields);
 	const [p, bits, done] = atMost(3, isMersenne(fields) ? reduceToExponent(fields) : fields);
 	const testsSaved = done !== undefined && parseNumber(done, "P-1 flag") === 0 ? TESTS_SAVED[keyword] : 0;
 	return {
@@ -251,9 +252,10 @@ function parseKnownFactors(list: string, exponent: number): readonly string[] {
 	return factors;
 }
 
-/** Parses `Factor=p,from,to`, with both bounds in bits. An older form has no upper bound. */
+/** Parses `Factor=p,from,to,"known factors"`, with both bounds in bits. An older form has no upper bound. */
 function parseFactor({ aid, fields }: LineParts): TrialAssignment {
-	const [p, low, high] = atMost(3, fields);
+	const factorList = fields.findLast((field) => field.startsWith('"'));
+	const [p, low, high] = atMost(3, fields.at(-1) === factorList ? fields.slice(0, -1) : fields);
 	const exponent = parseExponent(p, limits.MAX_FACTORED_EXPONENT);
 	const from = Math.floor(parseNumber(low, "bits"));
 	const to = Number(high) === 0 ? undefined : parseBits(high);
@@ -262,7 +264,20 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 		throw new Refusal(`factors of ${to} bits are too large for this program`);
 	}
 
+	if (factorList !== undefined) refuseKnownDivisor(parseKnownFactors(factorList, exponent), from, to);
 	return { type: "TF", keyword: "Factor", aid, exponent, from, to };
+}
+
+/** Trial factoring stops at the first divisor, so it cannot get past a known factor, or a product of such. */
+function refuseKnownDivisor(factors: readonly string[], from: number, to: number = limits.MAX_FACTOR_BITS): void {
+	const divisors = [1];
+	for (const factor of factors) {
+		const products = divisors.map((divisor) => divisor * Number(factor)).filter((product) => product < 2 ** to);
+		if (products.some((product) => product >= 2 ** from)) {
+			throw new Unsupported("its known factors would be found again in this range of bits");
+		}
+		divisors.push(...products);
+	}
 }
 
 /**

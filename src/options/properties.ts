@@ -14,14 +14,18 @@ export type TypedOptions = Readonly<Record<string, Options[string] & { readonly 
  * or take their defaults. A null value means "none", and is allowed only for options without a default. Throws
  * UsageError.
  */
-export function readProperties<Table extends TypedOptions>(table: Table, properties: object): Config<Table> {
+export function readProperties<Table extends TypedOptions>(
+	table: Table,
+	properties: object,
+	what = "a node option",
+): Config<Table> {
 	const values: Record<string, unknown> = {};
 	for (const [property, value] of Object.entries(properties)) {
 		const name = toKebabCase(property);
 		const option = Object.hasOwn(table, name) ? table[name] : undefined;
 		if (option === undefined) {
 			const hint = didYouMean(property, Object.keys(table).map(toCamelCase));
-			throw new UsageError(`${excerpt(property)} is not a node option${hint}`);
+			throw new UsageError(`${excerpt(property)} is not ${what}${hint}`);
 		}
 		if (value === undefined) continue;
 

@@ -1,7 +1,7 @@
 // Lets the system choose a port for a server that must know its port before it listens, such as a node, whose id and
-// folder name derive from its port. Also checks given ports in advance.
+// folder name derive from its port.
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Server } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 
 const MAX_ATTEMPTS = 5;
 /** Ports whose servers are still starting. The system may offer them again in the meantime. */
@@ -21,20 +21,6 @@ export async function withFreePort<Result>(host: string, start: (port: number) =
 		} finally {
 			starting.delete(port);
 		}
-	}
-}
-
-/** Listens on all the addresses for a moment. Rejects with the system's error, such as EADDRINUSE. */
-export async function checkCanListen(addresses: readonly { host: string; port: number }[]): Promise<void> {
-	const servers: Server[] = [];
-	try {
-		for (const address of addresses) {
-			const server = createServer((socket) => socket.destroy()).listen({ ...address, exclusive: true });
-			await once(server, "listening");
-			servers.push(server);
-		}
-	} finally {
-		await Promise.all(servers.map((server) => once(server.close(), "close")));
 	}
 }
 

@@ -1,27 +1,21 @@
 // When --on-warning and --on-prime run their commands. The clock is simulated, and the commands are real.
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { createReadStream, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Alerts } from "../../src/control/alerts.ts";
 import { Isolation } from "../../src/daemon/peers/isolation.ts";
+import { runInShell } from "../../src/control/shell-command.ts";
+import { NODE_WARNING_KINDS, WORK_WARNING_KINDS } from "../../src/status/warning-kinds.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "Date"] }));
 afterEach(() => void vi.useRealTimers());
 
-const KINDS = [
-	"no_peers",
-	"storage_failing",
-	"hung",
-	"save_failed",
-	"computation_failed",
-	"member_silent",
-	"alert_failed",
-];
+const KINDS = Object.keys({ ...NODE_WARNING_KINDS, ...WORK_WARNING_KINDS });
 
 /** The kinds of warnings that last for some minutes, a restart, or the exponent of a prime. */
 type Step = readonly [number, ...string[]] | "restart" | number;
@@ -104,6 +98,39 @@ test.for<[string, Step[], string[], number?]>([
 		],
 		["2 storage_failing"],
 	],
+	[
+		"a full disk that stops a test first",
+		[
+			[1, "proof_disk_full"],
+			[90, "proof_disk_full", "save_failed"],
+		],
+		["3 save_failed"],
+	],
+	[
+		"a full disk that fails a save first",
+		[
+			[9, "save_failed"],
+			[90, "save_failed", "storage_failing"],
+		],
+		["2 save_failed"],
+	],
+	[
+		"a full disk soon after a full quota",
+		[
+			[5, "proof_disk_full"],
+			[9, "proof_disk_full", "storage_failing"],
+		],
+		["2 proof_disk_full", "7 storage_failing"],
+	],
+	[
+		"a second dead card",
+		[
+			[5, "card"],
+			[9, "card", "card"],
+			[9, "card"],
+		],
+		["2 card", "7 card card"],
+	],
 	["a warning that clears and returns", [...FLAP, ...FLAP], ["2 hung", "8 hung"]],
 	["a warning that outlasts a restart", [[3, "hung"], "restart", [1], [90, "hung"]], ["2 hung"]],
 	["a warning that returns after a restart", [[3, "hung"], "restart", [3], [3, "hung"]], ["2 hung", "8 hung"]],
@@ -138,6 +165,39 @@ test.for<[string, Step[], string[], number?]>([
 	["a known prime whose command always fails", [127, [600]], ["0 127", "0 127", "1 127", "3 127", "7 127"], 99],
 ])("%s", async ([, steps, runs, failures]) => {
 	expect(await runsAfter(steps, failures)).toEqual(runs);
+});
+
+test.for(KINDS.filter((kind) => kind !== "alert_failed"))("%s hides no warning of an hour later", async (first) => {
+	const others = KINDS.filter((kind) => kind !== first && kind !== "alert_failed");
+	const subjects = async (later: readonly string[]) =>
+		(
+			await runsAfter([
+				[60, first],
+				[11, first, ...later],
+			])
+		).map((run) => run.split(" ")[1]);
+
+	// Those that begin together may hide each other, and are tried again by themselves.
+	const sent = await subjects(others);
+	for (const second of others.filter((kind) => !sent.includes(kind))) {
+		expect(await subjects([second])).toEqual([first, second]);
+	}
+	expect(sent.filter((kind) => kind === first)).toEqual([first]);
+});
+
+test("a command that times out leaves no process", async () => {
+	const cwd = temporaryFolder();
+	execFileSync("mkfifo", ["pipe"], { cwd });
+	vi.useFakeTimers({ toFake: ["setTimeout"] });
+	const end = runInShell("(echo started; sleep 600) > pipe | cat", { variables: {}, cwd, timeoutMs: 5_000 });
+
+	// The pipe ends only when every process that holds it has ended.
+	const pipe = createReadStream(join(cwd, "pipe"));
+	const closed = once(pipe, "end");
+	await once(pipe, "data");
+	vi.advanceTimersByTime(5_000);
+	expect(await end).toBe("timed out after 5 s");
+	await closed;
 });
 
 test.for([

@@ -154,6 +154,10 @@ describe("a line of a work file", () => {
 		["Test=M86243", '"M86243" is not an exponent'],
 		["Test=M86243,61,1", '"M86243" is not an exponent'],
 		["Test=86243,64,1,9", "too many fields"],
+		['Test=10007,64,1,"240169"', "known factors are not supported"],
+		['Factor=10007,17,30,"240169"', "known factors would be found again"],
+		['Factor=29,17,19,"233,1103"', "known factors would be found again"],
+		['Factor=10007,20,30,"240171"', "is not a factor"],
 		// The rest of a line that was copied incompletely.
 		[`Test=${AID.slice(1)},86243,64,1`, "the assignment ID has 31 hex digits, not 32"],
 		[`${AID},86243,64,1`, "not an assignment"],
@@ -261,4 +265,10 @@ describe("a line of a work file", () => {
 	])("%s is found again in %j", (line, lines, index) =>
 		expect(matchingIndexes(keyOf(read(line)), lines.map(read))[0]).toBe(index),
 	);
+});
+
+it("runs trial factoring beside known factors", () => {
+	const plain = parseLine("Factor=N/A,29,12,16");
+	expect(plain).toMatchObject({ type: "TF", from: 12, to: 16 });
+	expect(parseLine('Factor=N/A,29,12,16,"233,1103"')).toEqual(plain);
 });

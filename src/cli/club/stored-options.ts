@@ -8,7 +8,7 @@ import { hasOtherOwner } from "../../control/host-folder.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
 import { findNodes } from "../../control/occupants.ts";
 import { NODE_OPTIONS, type NodeConfig } from "../../options/options.ts";
-import { gatherOptions, UsageError } from "../../options/reading.ts";
+import { environmentName, gatherOptions, UsageError } from "../../options/reading.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
@@ -16,7 +16,7 @@ import { remoteHolder } from "../../storage/folder-lease.ts";
 import { nodeFoldersIn } from "../../storage/idle-folders.ts";
 import { COPY_FILE } from "../../storage/private-network.ts";
 import { excludedBy, OPTIONS_FILE } from "./option-files.ts";
-import { withPathsMoved } from "./stored-paths.ts";
+import { COMMAND_OPTIONS, folderFields, type Folders, readFolders, withPathsMoved } from "./stored-paths.ts";
 import { hasRandomId } from "./tcp-member.ts";
 
 const STORED_OPTIONS = Object.keys(NODE_OPTIONS).filter((name) => !["data-dir", "forget-peers"].includes(name));
@@ -27,6 +27,11 @@ const ONE_RUN_OPTION = "exit-when-done";
 
 /** Options as yargs returns them. */
 type CommandLine = Readonly<Record<string, unknown>>;
+
+interface Stored {
+	readonly options: CommandLine;
+	readonly folders: Folders;
+}
 
 export function folderNameOf({ job, id, port }: NodeConfig): string {
 	return `node-${job ?? id ?? port}`;
@@ -46,7 +51,7 @@ export function markRemovedOptions(argv: Record<string, unknown>): void {
  * The stored options of the node that is meant, apart from those that the command line replaces. Undefined if the node
  * is new. A job stores none.
  */
-export function readStoredOptions(config: NodeConfig, typed: CommandLine): CommandLine | undefined {
+export function readStoredOptions(config: NodeConfig, typed: CommandLine): Stored | undefined {
 	const folder = typeof config.job === "number" ? undefined : findOwnFolder(config, typed);
 	if (folder === undefined) return undefined;
 
@@ -66,7 +71,14 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Comma
 	// The port may have been in a config file that is now removed or rewritten.
 	const options = gatherOptions(NODE_OPTIONS, { ...kept, ...typed }, process.env);
 	const isFound = basename(folder) === folderNameOf(config) || CHOOSING_OPTIONS.some((name) => options.has(name));
-	return { ...(!isFound && { port: portOf(folder) }), ...kept };
+	const folders = readFolders(stored, kept, homeOf(config));
+	return { options: { ...(!isFound && { port: portOf(folder) }), ...kept }, folders };
+}
+
+/** The folder in which each command runs. One from a config file runs where that file was given. */
+export function commandFoldersOf(argv: CommandLine, folders: Folders): Record<string, string | undefined> {
+	const isFromFile = (name: string): boolean => (argv[name] ?? process.env[environmentName(name)]) === undefined;
+	return Object.fromEntries(COMMAND_OPTIONS.map((name) => [name, folders[isFromFile(name) ? "config" : name]]));
 }
 
 /** The folder from which stored paths start. */
@@ -111,12 +123,14 @@ function unclearNode(folders: readonly string[]): UsageError {
 }
 
 /** Only its owner can read the file, because a command among the options may hold a secret. */
-export function storeOptions(folder: string, argv: CommandLine, home: string): void {
+export function storeOptions(folder: string, argv: CommandLine, home: string, folders: Folders): void {
 	const file = join(folder, OPTIONS_FILE);
 	// The time of the file's creation lets `backup` tell options that were lost with it from removed ones.
 	const created = attempt(() => fieldsOf(JSON.parse(readTextSync(file)))["created"], Date.now());
-	const stored = { ...withPathsMoved(argv, process.cwd(), home), created };
-	writeAtomicallySync(file, `${JSON.stringify(stored, [...STORED_OPTIONS, "created"])}\n`, { mode: 0o600 });
+	const fields = { ...folderFields(argv, folders, home), created };
+	const stored = { ...withPathsMoved(argv, process.cwd(), home), ...fields };
+	const text = JSON.stringify(stored, [...STORED_OPTIONS, ...Object.keys(fields)]);
+	writeAtomicallySync(file, `${text}\n`, { mode: 0o600 });
 	setMarker(dirname(folder), `joined-${basename(folder)}`, true);
 }
 
@@ -124,11 +138,11 @@ export function storeOptions(folder: string, argv: CommandLine, home: string): v
  * Stores the options of a service before it starts, and returns those that its definition can leave out. It keeps them
  * all if the node may yet get another folder.
  */
-export function storeForService(folder: string, argv: CommandLine, home: string): string[] {
+export function storeForService(folder: string, argv: CommandLine, home: string, folders: Folders): string[] {
 	if (remoteHolder(folder) !== undefined || nodeFoldersIn(dirname(folder)).some(hasRandomId)) return [];
 
 	makeFolder(folder);
-	storeOptions(folder, argv, home);
+	storeOptions(folder, argv, home, folders);
 	const inDefinition = new Set([...CHOOSING_OPTIONS, "config", ONE_RUN_OPTION]);
 	return STORED_OPTIONS.filter((name) => argv[name] !== undefined && !inDefinition.has(name));
 }

@@ -50,7 +50,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	try {
 		const missing = findMissingData(kind, starting);
 		if (missing !== undefined) throw new CommandError(`${missing}: ${MISSING_DATA_REMEDY}`);
-		if (mark === undefined && programs.length > 0) await checkCards(programs);
+		if (mark === undefined && programs.length > 0) await checkCards(programs, service.programFolder);
 		await run((state) => {
 			if (state === "running") mark = markOf(nodeFolder);
 			if (state === "running" && nice === LOWEST_PRIORITY) lowerPriority(kind);
@@ -63,9 +63,9 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 }
 
 /** Tests the GPU programs again, because passing in a terminal says nothing about the service's environment. */
-async function checkCards(commands: readonly string[]): Promise<void> {
+async function checkCards(commands: readonly string[], folder: string | undefined): Promise<void> {
 	const { findFailingProgram } = await import("../../daemon/compute/cards/trial.ts");
-	const problem = await findFailingProgram(commands);
+	const problem = await findFailingProgram(commands, folder);
 	if (problem === undefined) return;
 	throw new CommandError(`${problem}; if it works in a terminal, set the variables that it needs in a wrapper script`);
 }

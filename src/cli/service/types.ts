@@ -18,6 +18,7 @@ export interface Service {
 	readonly hasCards?: boolean;
 	/** The values of --program. */
 	readonly programs?: readonly string[];
+	readonly programFolder?: string | undefined;
 	/** The absolute paths of the files that are needed to read the options, such as the --config file. */
 	readonly files?: readonly string[];
 	/** The priority of the service's compute processes, if it has any. */

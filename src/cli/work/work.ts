@@ -44,6 +44,8 @@ import { checkFolder } from "./folder-report.ts";
 import { type Failures, startStatusFile, STATUS_TIMING } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 import { hoursPerDay } from "../../options/hours.ts";
+import { recordCommand } from "./last-command.ts";
+import { withTarget } from "../advice.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
@@ -81,7 +83,12 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 
 		const { dir: folder, nice } = given;
 		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice, hasCards } as const;
-		return runOrInstall(service, argv, (onState) => startWork(given, onState));
+		return runOrInstall(service, argv, (onState) =>
+			startWork(given, (state) => {
+				if (state === "running" && given["give-back"] === null) recordCommand(folder, argv);
+				onState(state);
+			}),
+		);
 	},
 });
 
@@ -144,7 +151,7 @@ async function work(
 	onState: OnState,
 ): Promise<boolean> {
 	const { dir, threads, "exit-when-done": exitWhenDone, "give-back": giveBackExponent } = config;
-	const { log } = progress;
+	const log: Log = (line) => progress.log(dir === "." ? line : withTarget(line, { dir }));
 	const dataDir = join(dir, DATA_DIR);
 	let resultCount = 0;
 	/** The exponents of the tests that need disk space, to start, to go on or to write their proof. */

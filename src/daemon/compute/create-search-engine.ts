@@ -11,7 +11,7 @@ import type { SearchEngine } from "./search-engine.ts";
  * an idle engine is returned so that the node can stop quickly.
  */
 export async function createSearchEngine(
-	{ gpu, given, program: commands, "program-timeout": timeoutMs }: NodeConfig,
+	{ gpu, given, program: commands, commandFolders, "program-timeout": timeoutMs }: NodeConfig,
 	options: Omit<ProgramEngineOptions, "cards">,
 	emit: Emit,
 	signal: AbortSignal = new AbortController().signal,
@@ -25,7 +25,9 @@ export async function createSearchEngine(
 	const { recognise } = await import("./cards/recognise.ts");
 	const { createProgramEngine } = await import("./cards/program-engine.ts");
 	try {
-		const programs = await Promise.all(commands.map((command) => recognise(command, signal)));
+		const programs = await Promise.all(
+			commands.map((command) => recognise(command, signal, commandFolders?.["program"])),
+		);
 		return await createProgramEngine(settings, { programs, timeoutMs, emit });
 	} catch (error) {
 		if (!signal.aborted) throw error;

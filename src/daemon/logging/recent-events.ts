@@ -7,6 +7,7 @@ const REMEMBERED = [
 	"engine",
 	"keeping-failed",
 	"link-opened",
+	"listening",
 	"not-reachable",
 	"outsider-refused",
 	"own-id-met",

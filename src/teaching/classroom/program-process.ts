@@ -1,11 +1,11 @@
 // Starts a user's node, which may be written in any language, as a child process. Used by the cluster, the class and
 // the judge. The program may be a shell script or a build tool that starts further processes, so signals go to its
 // whole process group.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "../../common/attempt.ts";
+import { signalGroup } from "../../platform/process-group.ts";
 import { startProblem } from "./start-problem.ts";
 import { PASSWORD_VARIABLE } from "../../options/password.ts";
 
@@ -74,18 +74,6 @@ function startWatchdog(child: ChildProcess): void {
 	shell.on("error", () => {}).unref();
 	if (shell.stdin instanceof Socket) shell.stdin.unref();
 	child.once("exit", () => shell.kill("SIGKILL"));
-}
-
-/**
- * Signals the process group, even if its leader has exited. On Windows it kills the process tree instead. Returns false
- * if no process is left.
- */
-function signalGroup({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Signals): boolean {
-	if (pid === undefined) return false;
-	if (!IS_WINDOWS) return attempt(() => process.kill(-pid, signal), false);
-	return (
-		exitCode === null && signalCode === null && spawnSync("taskkill", ["/pid", String(pid), "/T", "/F"]).status === 0
-	);
 }
 
 /** Resolves with true once the program accepts connections on the port, or with false if it exits before that. */

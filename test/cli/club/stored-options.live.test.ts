@@ -80,12 +80,30 @@ test("stored paths lead to the same files from any folder, and a node outlasts i
 	}
 	const kept = { name: "Bob", workers: 0, alerts: KEPT.alerts };
 
-	const { key } = await start(`join club.txt --config c.json --on-prime .${sep}alert.cmd`);
+	const { key } = await start(`join club.txt --config c.json --on-prime true&&.${sep}alert.cmd`);
 	expect(await start(`join --data-dir ${path("")} --on-warning .${sep}alert.cmd`, elsewhere)).toMatchObject(kept);
 	expect(await start("join")).toMatchObject(kept);
 	expect(JSON.parse(readFileSync(path(`node-${port}/join-options.json`), "utf8")).config).not.toContain(home);
 
 	expect(await start("join --no-config --workers 0")).toMatchObject({ key });
+});
+
+test("a command in a config file runs where the file was given, and outlasts that folder", async ({ bed }) => {
+	const { port, start, path } = await openClub(bed);
+	const elsewhere = bed.folder();
+	const config = join(path(".."), "c.json");
+	writeFileSync(config, JSON.stringify({ "on-prime": "echo", "on-warning": "echo>sent" }));
+	await start(
+		`join ${path("../club.txt")} --port ${port} --workers 0 --data-dir ${path("")} --config ${config}`,
+		elsewhere,
+	);
+	rmSync(join(elsewhere, "sent"));
+
+	await start("join");
+	expect(readdirSync(elsewhere)).toEqual(["sent"]);
+
+	rmSync(elsewhere, { recursive: true });
+	expect((await start("join")).alerts).toBe("--on-prime: exit code 0\n--on-warning: exit code 0\n");
 });
 
 test("--exit-when-done is repeated only without an invitation file", async ({ bed }) => {

@@ -1,6 +1,8 @@
 // What the owner of a node that runs for months relies on: alerts, a log that is all JSON, and commands typed by habit.
-import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { exec } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { expect } from "vitest";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
@@ -152,4 +154,50 @@ test("work retries --on-prime, shows the failure, and lets its owner try both co
 	await finished(bed, cwd, "test-alerts");
 	expect(textOf(join(cwd, "alerts"))).toBe("4423\nTEST\n");
 	expect(textOf(join(cwd, "warnings"))).toMatch(/^(TEST .*\n){2}$/);
+});
+
+test("the commands that are suggested for work repeat its options, and no secret", async ({ bed }) => {
+	const [cwd, elsewhere] = [bed.folder(), bed.folder()];
+	mkdirSync(join(cwd, "Ann's"));
+	writeFileSync(join(cwd, "Ann's/worktodo.txt"), "Test=4423,99,1\n");
+	const dir = ["--dir", join(cwd, "Ann's")];
+	const inShell = (line: string) =>
+		promisify(exec)(line.replace("gimps-node", `"${process.execPath}" "${CLI}"`), { cwd: elsewhere });
+	const status = async (): Promise<string> => (await inShell(`gimps-node status --dir "${dir[1]}"`)).stdout;
+	await bed.run(["pause", ...dir]).ended;
+
+	const options = "--user Ann --nice 0 --status shown.json --exit-when-done --on-warning true#TOKEN".split(" ");
+	const work = bed.run(["work", ...dir, ...options], { cwd, env: { GIMPS_NODE_COMPUTER: "attic" } });
+	await expect.poll(() => textOf(join(cwd, "Ann's/gimps-data/last-command"))).not.toBe("");
+	const [resume] = /gimps-node resume[^,\n]*/.exec(await status())!;
+	await work.end("SIGKILL");
+	rmSync(join(cwd, "shown.json"));
+
+	const advice = await status();
+	expect(advice).toContain("add your --on-warning");
+	expect(advice).not.toContain("TOKEN");
+	await inShell(resume);
+	await inShell(/gimps-node work.*/.exec(advice)![0]);
+	expect(JSON.parse(textOf(join(cwd, "Ann's/results.json.txt")))).toMatchObject({ user: "Ann", computer: "attic" });
+	expect(existsSync(join(cwd, "shown.json"))).toBe(true);
+});
+
+test.for([
+	["work --gpu 0 --no-gpu", "contradict each other"],
+	["work --no-user", "--no-user is not an option"],
+])("`%s` is refused", async ([line, message], { bed }) => {
+	expect((await finished(bed, bed.folder(), line!, 2)).stderr).toContain(message);
+});
+
+test("a refused start leaves no new folder, and keeps an old one", async ({ bed }) => {
+	const cwd = bed.folder();
+	const busy = (await bed.node(["--workers", "0"])).port;
+	const port = await freePorts();
+	const refused = [`--port ${busy}`, `--port ${port} --http ${busy}`, `--port ${port} --program missing`];
+	for (const line of refused) expect((await bed.run(line.split(" "), { cwd }).ended).code).toBeGreaterThan(0);
+	expect(readdirSync(cwd)).toEqual([]);
+
+	await finished(bed, cwd, `--port ${port} --from 3 --to 5 --exit-when-done --nice 0`);
+	await finished(bed, cwd, refused[1]!, 1);
+	expect(readdirSync(join(cwd, `gimps-data/node-${port}`))).toContain("identity.pem");
 });

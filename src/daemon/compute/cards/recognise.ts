@@ -27,9 +27,9 @@ export interface Program extends ProgramKind {
 	readonly saveFormat: string;
 }
 
-/** Identifies an external program. `command` is a path, followed by any arguments. Rejects with UsageError. */
-export async function recognise(command: string, signal: AbortSignal): Promise<Program> {
-	const { path, args } = splitCommand(command);
+/** Identifies an external program. `command` is a path from `folder`, then any arguments. Rejects with UsageError. */
+export async function recognise(command: string, signal: AbortSignal, folder = "."): Promise<Program> {
+	const { path, args } = splitCommand(command, folder);
 	checkExecutable(path);
 
 	const help = await askForHelp(path, signal);
@@ -60,10 +60,10 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
  * Splits a --program value into a path and arguments. The path is the longest prefix of the command that names a file,
  * so spaces in it need no quotes.
  */
-export function splitCommand(command: string): { path: string; args: string[] } {
+function splitCommand(command: string, folder: string): { path: string; args: string[] } {
 	const words = [...command.matchAll(/"[^"]*"|'[^']*'|\S+/g)];
 	for (const [index, word] of [...words.entries()].toReversed()) {
-		const path = findFile(command.slice(0, word.index + word[0].length));
+		const path = findFile(command.slice(0, word.index + word[0].length), folder);
 		if (path !== undefined) return { path, args: words.slice(index + 1).map(([text]) => parse.withoutQuotes(text)) };
 	}
 	throw new UsageError(
@@ -71,12 +71,12 @@ export function splitCommand(command: string): { path: string; args: string[] } 
 	);
 }
 
-function findFile(text: string): string | undefined {
+function findFile(text: string, start: string): string | undefined {
 	const name = attempt(() => parse.path(text), text);
 	const searched = name === basename(name) ? (process.env["PATH"] ?? "").split(delimiter) : [];
 	// Try the .exe suffix on every platform, because Windows Subsystem for Linux (WSL) also runs .exe files.
 	const names = process.platform === "win32" ? [`${name}.exe`, name] : [name, `${name}.exe`];
-	const paths = [...searched, "."].flatMap((folder) => names.map((each) => resolve(folder, each)));
+	const paths = [...searched, start].flatMap((folder) => names.map((each) => resolve(folder, each)));
 	return paths.find((path) => attempt(() => statSync(path).isFile(), false));
 }
 

@@ -60,10 +60,10 @@ export async function runTrial(
 }
 
 /** Tries each value of --program. Describes the first failure, if there is one. */
-export async function findFailingProgram(commands: readonly string[]): Promise<string | undefined> {
+export async function findFailingProgram(commands: readonly string[], start?: string): Promise<string | undefined> {
 	const { signal } = new AbortController();
 	for (const command of commands) {
-		const program = await recognise(command, signal);
+		const program = await recognise(command, signal, start);
 		const temporary = mkdtempSync(join(tmpdir(), "gimps_trial_"));
 		const folder = new TestFolder(program.selfTest, join(temporary, "test"));
 		const ending = await runTrial(program, folder, { nice: 0, timeoutMs: FIRST_TRIAL_TIMEOUT_MS, signal }).finally(() =>
