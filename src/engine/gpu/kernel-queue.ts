@@ -8,8 +8,11 @@ import { now } from "../host/machine.ts";
 /** With more than two such batches in its queue, NVIDIA's driver keeps a core busy. */
 const MIN_BATCH_KERNELS = 200;
 const SLEEPS_PER_BATCH = 3;
-/** The sleep between two looks at a busy card grows with the wait. */
+/** The host stays awake this close to the expected end. It is above 1, because a sleep makes a run seem longer. */
+const SLEEPS_AWAKE = 1.2;
 const POLL_MS = { min: 0.05, max: 2 };
+/** Fewer kernels are not the usual squarings, and so do not tell the card's speed. */
+const MIN_TIMED_KERNELS = 20;
 
 /** Tells whether the kernels before a marker have finished. Throws if they have failed, or have taken too long. */
 export type Marker = (waitedMs: number) => boolean;
@@ -23,7 +26,8 @@ const SLEEPER = new Int32Array(new SharedArrayBuffer(4));
 const REAL_CLOCK: Clock = { now, sleep: (ms) => void Atomics.wait(SLEEPER, 0, 0, ms) };
 
 interface Batch {
-	readonly kernels: number;
+	/** The number of the run's kernels up to this batch's end. */
+	readonly end: number;
 	readonly isDone: Marker;
 }
 
@@ -33,11 +37,10 @@ export class KernelQueue {
 	readonly #shortestSleepMs: number;
 	#batchKernels = MIN_BATCH_KERNELS;
 	#msPerKernel = 0;
-	/** The number of kernels since the last marker, and the batch before that marker. */
-	#queued = 0;
-	#older: Batch | undefined;
-	/** When the card began its present batch. */
-	#begunAt = 0;
+	/** The present run: the kernels since the card was last idle, and when the first was queued. */
+	#kernels = 0;
+	#startedAt = 0;
+	#latest: Batch | undefined;
 
 	/** `mark` queues a marker, and sends everything before it to the card. */
 	constructor(mark: () => Marker, clock = REAL_CLOCK) {
@@ -55,47 +58,43 @@ export class KernelQueue {
 
 	/** Counts a kernel that has been queued, and waits if the card has enough to do. */
 	add(): void {
-		if (this.#queued === 0 && this.#older === undefined) this.#begunAt = this.#clock.now();
-		if (++this.#queued >= this.#batchKernels) this.#endBatch();
+		if (this.#kernels++ === 0) this.#startedAt = this.#clock.now();
+		if (this.#kernels - (this.#latest?.end ?? 0) >= this.#batchKernels) this.#endBatch();
 	}
 
 	/** Waits for all kernels. */
 	finish(): void {
-		if (this.#queued > 0) this.#endBatch();
+		if (this.#kernels === 0) return;
 
-		const last = this.#older;
-		this.#older = undefined;
-		if (last !== undefined) this.#waitFor(last, this.#begunAt + last.kernels * this.#msPerKernel);
+		this.#waitFor(this.#endBatch());
+		this.#latest = undefined;
+		this.#kernels = 0;
 	}
 
-	#endBatch(): void {
-		const older = this.#older;
-		const kernels = this.#queued;
-		this.#older = { kernels, isDone: this.#mark() };
-		this.#queued = 0;
-		if (older === undefined) return;
-
-		// A short last batch cannot keep the card busy during a sleep.
-		const isCovered = kernels * this.#msPerKernel > this.#shortestSleepMs;
-		this.#waitFor(older, isCovered ? undefined : this.#begunAt + older.kernels * this.#msPerKernel);
+	/** Queues a marker, and waits for the one before. */
+	#endBatch(): Batch {
+		const older = this.#latest;
+		this.#latest = { end: this.#kernels, isDone: this.#mark() };
+		if (older !== undefined) this.#waitFor(older);
+		return this.#latest;
 	}
 
-	/** Does not sleep around `dueAt`, when the card is expected to run out of work. */
-	#waitFor({ kernels, isDone }: Batch, dueAt = Number.NEGATIVE_INFINITY): void {
+	/** Looks most often around the time when the card is expected to run out of work. */
+	#waitFor({ end, isDone }: Batch): void {
 		const clock = this.#clock;
-		const started = clock.now();
-		for (let waitedMs = 0; !isDone(waitedMs); waitedMs = clock.now() - started) {
-			const isDue = Math.abs(started + waitedMs - dueAt) < this.#shortestSleepMs;
-			if (!isDue) clock.sleep(Math.min(POLL_MS.max, POLL_MS.min + waitedMs / 8));
+		const [started, dueAt] = [clock.now(), this.#startedAt + this.#kernels * this.#msPerKernel];
+		while (!isDone(clock.now() - started)) {
+			const distanceMs = Math.abs(dueAt - clock.now());
+			if (distanceMs > SLEEPS_AWAKE * this.#shortestSleepMs)
+				clock.sleep(Math.min(POLL_MS.max, POLL_MS.min + distanceMs / 4));
 		}
 
-		const tookMs = clock.now() - this.#begunAt;
-		this.#begunAt += tookMs;
-		if (kernels < MIN_BATCH_KERNELS) return;
+		// An earlier batch may have ended a whole sleep before the host looked, which matters in a short run.
+		const tookMs = clock.now() - this.#startedAt;
+		const isExact = end === this.#kernels || tookMs > 2 * SLEEPS_PER_BATCH * this.#shortestSleepMs;
+		if (end < MIN_TIMED_KERNELS || !isExact) return;
 
-		// A batch that had ended during an earlier sleep seems to take no time, so the size at most doubles.
-		this.#msPerKernel = tookMs / kernels;
-		const ideal = (SLEEPS_PER_BATCH * this.#shortestSleepMs) / this.#msPerKernel;
-		this.#batchKernels = Math.max(MIN_BATCH_KERNELS, Math.min(2 * this.#batchKernels, ideal));
+		this.#msPerKernel = tookMs / end;
+		this.#batchKernels = Math.max(MIN_BATCH_KERNELS, (SLEEPS_PER_BATCH * this.#shortestSleepMs) / this.#msPerKernel);
 	}
 }

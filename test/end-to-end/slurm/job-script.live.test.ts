@@ -287,6 +287,17 @@ describe.concurrent("the job script", skipIf(process.platform !== "linux", "need
 	});
 
 	test.for([
+		[{ ROCR_VISIBLE_DEVICES: "2", GPU_DEVICE_ORDINAL: "2" }, "2/"],
+		[{ GPU_DEVICE_ORDINAL: "2" }, "/2"],
+	] as const)("lets only one of %j choose AMD's cards", async ([variables, expected], { bed }) => {
+		const { install, submit } = openCluster(bed);
+		install("gimps-node", 'echo "$ROCR_VISIBLE_DEVICES/$GPU_DEVICE_ORDINAL"');
+		const job = submit(["work", "--gpu"], { SLURM_GPUS_ON_NODE: "1", ...variables });
+		await job.ended;
+		expect(job.stdout.trim()).toBe(expected);
+	});
+
+	test.for([
 		[[], {}, "give a command"],
 		[["join", "c"], { SLURM_ARRAY_TASK_ID: "" }, "submit it with sbatch"],
 		[["join", "c", "--program", "prpll -device {card}"], {}, "no card"],

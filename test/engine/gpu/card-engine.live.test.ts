@@ -90,10 +90,10 @@ describe("an engine with a card", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 		// The self-test must not count as a hang while PoCL compiles it.
 		const request = { kind: "PRP", iterations: 300 } as const;
 		vi.stubEnv("STUB_AT", "0");
-		const expected = await (await start({ gpu: 0 })).test(COMPOSITE, request);
+		const expected = await (await start({ gpu: 0, kernel: "opencl-doubles" })).test(COMPOSITE, request);
 
 		vi.stubEnv("STUB_AT", "9");
-		const engine = await start({ gpu: 0, timerScale: 0.1 });
+		const engine = await start({ gpu: 0, kernel: "opencl-doubles", timerScale: 0.1 });
 		const failure = await engine.test(COMPOSITE, request).catch((error) => error);
 		expect(failure).toBeInstanceOf(GpuError);
 		expect(failure.message).toMatch(/^card 0 .* has stopped working \(it does not answer\)/);

@@ -17,6 +17,9 @@ export const POCL = {
 	POCL_CACHE_DIR: `${ROOT}node_modules/.cache/pocl`,
 };
 
+/** The largest prime that the shortest fixed-point shape takes. Each other exponent would cost PoCL a compilation. */
+export const FIXED_POINT_EXPONENT = 858_113;
+
 let stubFolder = "";
 
 /** The variables for a process whose OpenCL library is stub-driver.c, which describes its settings. */

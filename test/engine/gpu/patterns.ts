@@ -1,7 +1,5 @@
 // Residues that do not look random, on which fixed point is weakest.
 import { createHash } from "node:crypto";
-import type { Squarer } from "../../../src/engine/squaring/squarer.ts";
-import { CHECKED_ROUND_OFF_LIMIT } from "../../../src/engine/squaring/squarer.ts";
 
 /** The sparse ones occur in real tests, so they must come out right. */
 export function specialResidues(exponent: number): { name: string; value: bigint; isSparse: boolean }[] {
@@ -27,17 +25,4 @@ export function specialResidues(exponent: number): { name: string; value: bigint
 		...sparse.map((each) => ({ ...each, isSparse: true })),
 		...periodic.map((each) => ({ ...each, isSparse: false })),
 	];
-}
-
-/** Squares a residue a few times in one call, on a card and on the processor. */
-export function outcomeOf(value: bigint, card: Squarer, processor: Squarer): "right" | "reported" | "wrong" {
-	for (const squarer of [card, processor]) {
-		squarer.load(value);
-		squarer.takeRoundOff();
-		squarer.square(3);
-	}
-	if (processor.takeRoundOff() > 0.25) throw new Error("the processor's transform is too short to be the reference");
-
-	if (card.takeRoundOff() > CHECKED_ROUND_OFF_LIMIT) return "reported";
-	return card.read() === processor.read() ? "right" : "wrong";
 }
