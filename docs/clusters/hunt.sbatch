@@ -67,6 +67,9 @@ if [[ ! $chooses_cores ]]; then
 	fi
 fi
 
+# Slurm names AMD's cards in two variables, and OpenCL would apply the second to what the first has left.
+[[ ! $ROCR_VISIBLE_DEVICES ]] || unset GPU_DEVICE_ORDINAL
+
 # The command line overrides these variables.
 export GIMPS_NODE_EXIT_WHEN_DONE=true
 if [[ ${arguments[0]} == join ]]; then
