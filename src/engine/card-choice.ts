@@ -1,5 +1,5 @@
 // Finds the graphics card that the user means, and names it in messages. It does not load OpenCL.
-import { type Card, type GpuChoice, GpuError, UNRELIABLE } from "./engine.ts";
+import { type Card, type GpuChoice, GpuError, UnreliableError } from "./engine.ts";
 
 type Listed = Omit<Card, "maxExponent">;
 
@@ -46,6 +46,6 @@ export function unreliableCard(card: Card): string {
 
 /** Names the card in an error that blames the machine's hardware. */
 export function blamingCard<Failure extends Error>(error: Failure, card: Card | undefined): Failure | GpuError {
-	if (card === undefined || !error.message.endsWith(UNRELIABLE)) return error;
-	return new GpuError(`${error.message.slice(0, -UNRELIABLE.length)}this machine's RAM or ${unreliableCard(card)}`);
+	if (card === undefined || !(error instanceof UnreliableError)) return error;
+	return new GpuError(`${error.problem}: this machine's RAM or ${unreliableCard(card)}`);
 }

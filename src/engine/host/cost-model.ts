@@ -19,8 +19,6 @@ const MIN_LEARNED_EXPONENT = 4_096;
 const MAX_BRIEF_SLOWNESS = 50;
 /** The weight of the previous value in the exponential moving average of the time per squaring. */
 const OLD_WEIGHT = 0.7;
-/** Times that differ by a larger factor are taken to be those of a core and of a graphics card. */
-const MAX_RATIO_ON_ONE_DEVICE = 8;
 
 export class CostModel {
 	/** Measured milliseconds per unit of squaringCost(), by octave: floor(log2(p)). */
@@ -60,7 +58,7 @@ export class CostModel {
 		const { exponent } = result;
 		const ms = (busyShare * result.seconds * 1000) / result.iterations;
 		const hasReported = exponent >= MIN_MEASURED_EXPONENT && this.#rates.has(Math.floor(Math.log2(exponent)));
-		if (!hasReported || isSameDevice(ms, this.msPerIteration(exponent))) this.#learn(exponent, ms);
+		if (!hasReported) this.#learn(exponent, ms);
 	}
 
 	/**
@@ -91,11 +89,6 @@ export class CostModel {
 		const before = this.#rates.get(octave);
 		this.#rates.set(octave, before === undefined ? rate : OLD_WEIGHT * before + (1 - OLD_WEIGHT) * rate);
 	}
-}
-
-/** Whether two times for the same work can come from one device. */
-export function isSameDevice(a: number, b: number): boolean {
-	return Math.max(a / b, b / a) <= MAX_RATIO_ON_ONE_DEVICE;
 }
 
 /** Estimates a test's duration on one core of a typical machine, ignoring all local measurements. */

@@ -2,7 +2,7 @@
 // it. Jobs wait in a queue, and processes are started on demand up to a fixed number. If a process dies, or hangs and is
 // killed, its jobs resume from their saves (checkpoint files) in another one.
 import { LOWEST_PRIORITY, NORMAL_PRIORITY } from "../../platform/priority.ts";
-import { EngineError, type EngineOptions, UNRELIABLE } from "../engine.ts";
+import { EngineError, type EngineOptions, UnreliableError } from "../engine.ts";
 import { CostModel } from "../host/cost-model.ts";
 import { defaultMemoryMib, maxMemoryMib } from "../host/machine.ts";
 import { MAX_LANE_EXPONENT } from "../limits.ts";
@@ -255,7 +255,7 @@ export class Pool {
 		const problem = `${describeSubject(job.order)}: its result has changed in memory`;
 		if (job.signal?.aborted) return job.reject(job.signal.reason);
 		if (this.#recovery.isClosed || ++job.deaths >= MAX_DEATHS) {
-			return job.reject(new EngineError(`${problem}, and is withheld: ${UNRELIABLE}`));
+			return job.reject(new UnreliableError(`${problem}, and is withheld`));
 		}
 
 		this.#options.onLog?.(`${problem}, and will be recomputed`);

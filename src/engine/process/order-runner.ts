@@ -127,6 +127,7 @@ export function createOrderRunner(
 			dataDir,
 			saveIntervalMs,
 			saveBytesPerDay,
+			card,
 			maxSaveIntervalMs: card && MAX_CARD_SAVE_INTERVAL_MS,
 			progressIntervalMs,
 			signal: abort.signal,

@@ -20,7 +20,7 @@ import {
 	type ProofSummary,
 	type ProofVerdict,
 	type ResidueResult,
-	UNRELIABLE,
+	UnreliableError,
 } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName } from "../limits.ts";
@@ -401,7 +401,7 @@ export class Prover {
 }
 
 function isHardwareFailure(error: unknown): boolean {
-	return error instanceof GpuError || (error instanceof EngineError && error.message.endsWith(UNRELIABLE));
+	return error instanceof GpuError || error instanceof UnreliableError;
 }
 
 function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {

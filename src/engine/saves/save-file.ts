@@ -41,7 +41,7 @@ interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">
 	readonly checksums?: Readonly<Record<PointName, number | undefined>>;
 }
 
-export function* encodeSave({ iterations, state, history, proofPower }: Save): Generator<Uint8Array> {
+export function* encodeSave({ iterations, state, history, proofPower, device }: Save): Generator<Uint8Array> {
 	const { kind, exponent, current, verified, gerbicz, ...position } = state;
 	const { final, checking, block, checkDue, product } = gerbicz ?? {};
 	const headerOf = ({ iteration, shift }: Point): PointHeader => [iteration, shift];
@@ -58,6 +58,7 @@ export function* encodeSave({ iterations, state, history, proofPower }: Save): G
 		...position,
 		history,
 		proofPower,
+		device,
 		checksums: {
 			current: current.checksum,
 			verified: verified.checksum,
@@ -83,7 +84,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 
-	const { kind, exponent, iterations, history, proofPower, block, checkDue = false } = header;
+	const { kind, exponent, iterations, history, proofPower, device, block, checkDue = false } = header;
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -119,7 +120,7 @@ export function decodeSave(file: Uint8Array): Save {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");
 	}
 
-	return upgradeSave({ iterations, state, history, proofPower }, header);
+	return upgradeSave({ iterations, state, history, proofPower, device }, header);
 }
 
 /** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */

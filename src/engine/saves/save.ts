@@ -15,6 +15,8 @@ export interface Save {
 	 * work, and in those of 2.0.0 and earlier.
 	 */
 	readonly proofPower?: number | undefined;
+	/** The card on which a test has spent `history.seconds`, or "several" if it has moved. Missing for the processor. */
+	readonly device?: string | undefined;
 }
 
 /** The state from which a later process can resume a sequence of squarings. */

@@ -1,7 +1,7 @@
 // Repeats a computation whose state has been damaged in memory (checksums.ts). It continues from its latest good save,
 // as it would after a crash.
 import { DamagedStateError } from "../checksums.ts";
-import { EngineError, type OnWarning, UNRELIABLE } from "../engine.ts";
+import { type OnWarning, UnreliableError } from "../engine.ts";
 
 /** The restart limit. One fault can need three restarts: one for the memory and one for each of the two saves. */
 const MAX_RESTARTS = 5;
@@ -26,7 +26,7 @@ export async function restartAfterDamage<Result>(
 		} catch (error) {
 			if (!(error instanceof DamagedStateError)) throw error;
 			if (restarts === MAX_RESTARTS) {
-				throw new EngineError(`M${exponent}: its result is withheld, because ${error.message}: ${UNRELIABLE}`);
+				throw new UnreliableError(`M${exponent}: its result is withheld, because ${error.message}`);
 			}
 			// If the work was aborted, report a failed save: the corrupted state could not be written before stopping.
 			const kind = signal.aborted ? "save-failed" : undefined;

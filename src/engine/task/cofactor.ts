@@ -8,7 +8,7 @@ import {
 	resultWithChecksum,
 	type WithChecksum,
 } from "../checksums.ts";
-import { EngineError, type ResidueResult, UNRELIABLE } from "../engine.ts";
+import { type ResidueResult, UnreliableError } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import { numberName, problemWithFactors } from "../limits.ts";
 import { fermatVerdict } from "../proof/fermat-verdict.ts";
@@ -34,7 +34,7 @@ export async function withCofactorVerdict(
 ): Promise<WithChecksum<ResidueResult>> {
 	const { exponent, transformLength } = result;
 	if (problemWithFactors(exponent, knownFactors) !== undefined) {
-		throw new EngineError(`M${exponent}: its known factors have changed in memory: ${UNRELIABLE}`);
+		throw new UnreliableError(`M${exponent}: its known factors have changed in memory`);
 	}
 
 	// The Gerbicz check covers only the test's squarings, so compute the cofactor's verdict twice, with a longer FFT.

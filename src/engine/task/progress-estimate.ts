@@ -2,7 +2,6 @@
 // completed share and one remaining time. If factoring is expected to take 1 hour and the test 9, the middle of the
 // test is reported as 55 %. The remaining time also uses the speed that the current stage really has.
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
-import { isSameDevice } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
 
 /**
@@ -39,7 +38,7 @@ export class ProgressEstimate {
 		this.#latest = { stage: expected[0]![0], done: 0, secondsToGo };
 	}
 
-	/** Call this when a stage is resumed from a save, with its completed share and the time that this has taken. */
+	/** Call this when a stage is resumed on the device of its save, with its completed share and the time so far. */
 	resume(stage: Stage, done: number, seconds: number): void {
 		this.#resumedSeconds.set(stage, seconds / done);
 	}
@@ -59,8 +58,7 @@ export class ProgressEstimate {
 
 		const expected = this.#expectedSeconds.get(stage)!;
 		const after = sum(stages.slice(stages.indexOf(stage) + 1));
-		const resumed = this.#resumedSeconds.get(stage) ?? expected;
-		const predicted = isSameDevice(resumed, expected) ? resumed : expected;
+		const predicted = this.#resumedSeconds.get(stage) ?? expected;
 		const seconds = stageSeconds(predicted, done - this.#baseline.done, (now() - this.#baseline.at) / 1_000);
 		this.#latest = {
 			stage,

@@ -5,7 +5,7 @@ import { mkdir, readdir, readFile, rename, rm, truncate, writeFile } from "node:
 import { dirname, join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
-import { EngineError, GpuError, type ResidueResult, UNRELIABLE } from "../../../src/engine/engine.ts";
+import { GpuError, type ResidueResult, UnreliableError } from "../../../src/engine/engine.ts";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
@@ -59,9 +59,9 @@ function testWithProof(exponent: number, power: number, options: Options = {}): 
 		onSquarer = () => {},
 	} = options;
 	const watched = new Proxy(squarers, {
-		get(target, name: keyof typeof squarers) {
-			if (name === "fastest") onSquarer();
-			const member = target[name];
+		get(target, method: keyof typeof squarers) {
+			if (method === "fastest") onSquarer();
+			const member = target[method];
 			return typeof member === "function" ? member.bind(target) : member;
 		},
 	});
@@ -87,7 +87,7 @@ it("a disk error during a stop ends the proof as stopped, because any other erro
 it.for([
 	["builds", 2, new GpuError("card 0 has stopped")],
 	["verifies", 3, new GpuError("card 0 has stopped")],
-	["verifies", 3, new EngineError(`M4409: 20 errors in one test: ${UNRELIABLE}`)],
+	["verifies", 3, new UnreliableError(`M4409: 20 errors in one test`)],
 ] as const)("if a device fails while it %s a proof, the next one finishes it (case %#)", async ([, step, failure]) => {
 	const [exponent, power] = [4_409, 4];
 	let created = 0;

@@ -96,14 +96,6 @@ it("reports the same share after a restart, and a remaining time based on the sp
 	expect(reports[0]?.secondsToGo).toBeCloseTo(800);
 });
 
-it.each([1 / 100, 100])("ignores the speed of a test that has come from a device %d times as slow", (ratio) => {
-	const reports: OverallProgress[] = [];
-	const overall = new ProgressEstimate(5_000_011, [["PRP", 800]], (one) => reports.push(one));
-	overall.resume("PRP", 0.75, 600 * ratio);
-	overall.update("PRP", 0.75);
-	expect(reports[0]?.secondsToGo).toBeCloseTo(200);
-});
-
 it("corrects a wrong estimate for a test of a month within ten minutes", () => {
 	const month = 30 * 86_400;
 	let now = 0;
