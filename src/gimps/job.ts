@@ -38,8 +38,12 @@ export interface JobDependencies {
 	readonly engine: Pick<PipelineEngine, "pipeline" | "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
-	/** Returns the options for generating a proof of this PRP test, or undefined for no proof. */
-	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
+	/** Returns the options for generating a proof of this PRP test, or undefined. Calls `onWait` if the disk is full. */
+	readonly proofFor: (
+		test: TestAssignment,
+		signal?: AbortSignal,
+		onWait?: () => void,
+	) => Promise<ProofOptions | undefined>;
 	/** If set, an unfinished test is imported from Prime95 only if this program can also complete the test's proof. */
 	readonly needsProofs?: boolean;
 	/** Warns if this machine has too little memory or disk space for a test. */
@@ -168,8 +172,8 @@ function test(job: Job, assignment: TestAssignment, { confirm }: { readonly conf
 	return job.compute(async (options) => {
 		let proof: ProofOptions | undefined;
 		let isImported = false;
-		const planProof = async (): Promise<ProofOptions | undefined> => {
-			const planned = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
+		const planProof = async (_minPower = 0, onWait?: () => void): Promise<ProofOptions | undefined> => {
+			const planned = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal, onWait) : undefined;
 			// A test from Prime95 is never repeated for its proof. The import has checked what the user needs.
 			isImported = planned !== undefined && hasPrime95Save(job.folder.path, exponent);
 			proof = planned && isImported ? { ...planned, minPower: 0 } : planned;

@@ -7,6 +7,7 @@
 // another user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
+import { CARD_EXPONENTS } from "../engine/limits.ts";
 import { unfinishedTests } from "../engine/prime95-import.ts";
 import { type Assignment, type CertAssignment, serverId } from "./assignment.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
@@ -312,9 +313,11 @@ export class Workers {
 		if (next.type === "Cert" || this.lines.displaced.has(next.exponent)) return next;
 
 		// Lines for the processor must not occupy all workers while a card has no test.
-		const isCardTest = ({ type, exponent }: Assignment): boolean => type === "test" && pipeline.isForCards(exponent);
-		if (isCardTest(next) || running.filter(isCardTest).length >= pipeline.cardCount) return next;
-		return this.lines.firstTest(running, pipeline.isForCards) ?? next;
+		const tests = running.flatMap(({ type, exponent }) => (type === "test" ? exponent : []));
+		const isNeeded = (exponent: number): boolean => pipeline.needsTest(exponent, tests);
+		// The smallest exponent suits every card, so this spares a scan of the list.
+		if (!isNeeded(CARD_EXPONENTS.min) || (next.type === "test" && isNeeded(next.exponent))) return next;
+		return this.lines.firstTest(running, isNeeded) ?? next;
 	}
 
 	#runningLines(): Assignment[] {

@@ -1,14 +1,15 @@
-// Exponential back-off after a card or its external program fails.
-// - A failing card pauses. Retries are cheap and frequent, so work resumes soon after a missing driver has loaded.
-// - A failing test waits, and the card runs other tests.
-// - If the other tests fail as well, or there are none, the card pauses.
+// Exponential back-off after a device fails.
+// - A failing device pauses. Retries are cheap and frequent, so work resumes soon after a missing driver has loaded.
+// - One that passes its trials and then fails again pauses ever longer, because each return interrupts other work.
+// - A failing test waits, and the device runs other tests.
+// - If the other tests fail as well, or there are none, the device pauses.
 import { dropOldest } from "../common/drop-oldest.ts";
 import { DAY_MS } from "../search/limits.ts";
 
 const FIRST_WAIT_MS = 2_000;
-/** The maximum retry delay for a failing GPU: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
-const CARD_RETRY = { everyMs: 30_000, share: 1 / 100, maxMs: 3_600_000 };
-/** How long a test must run on a GPU before the GPU counts as recovered. */
+/** The maximum retry delay for a failing device: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
+const RETRY = { everyMs: 30_000, share: 1 / 100, maxMs: 3_600_000 };
+/** How long a test must run on a device before the device counts as recovered. */
 const RECOVERED_MS = 600_000;
 const TEST_FAILURES_BEFORE_PAUSE = 3;
 const MAX_FAILED_TESTS = 64;
@@ -20,23 +21,24 @@ export interface Wait {
 	readonly ms: number;
 }
 
-/** Tracks one card's failures, and computes the retry delays for the card and for each test. */
+/** Tracks one device's failures, and computes the retry delays for the device and for each test. */
 export class BackOff {
-	#outage: { readonly since: number; failures: number } | undefined;
+	#outage: { readonly since: number; failures: number; relapses: number } | undefined;
 	/** The exponent of each test that has failed since the program's last verified result. */
 	#failedInRow: number[] = [];
 	readonly #failedTests = new Map<number, Wait & { readonly until: number }>();
 
-	/** Records a GPU failure, and returns how long the GPU must pause. */
-	onCardFailure(now: number, reason: string): Wait {
-		const outage = (this.#outage ??= { since: now, failures: 0 });
-		const limitMs = Math.max(CARD_RETRY.everyMs, Math.round(CARD_RETRY.share * (now - outage.since)));
-		const ms = Math.min(doubled(++outage.failures), limitMs, CARD_RETRY.maxMs);
+	/** Returns how long the device must pause. `wasReady` is false if it has failed a trial. */
+	onDeviceFailure(now: number, reason: string, wasReady = false): Wait {
+		const outage = (this.#outage ??= { since: now, failures: 0, relapses: 0 });
+		const relapseMs = wasReady ? doubled(++outage.relapses) : 0;
+		const limitMs = Math.max(RETRY.everyMs, Math.round(RETRY.share * (now - outage.since)), relapseMs);
+		const ms = Math.min(doubled(++outage.failures), limitMs, RETRY.maxMs);
 		return { failures: outage.failures, reason, ms };
 	}
 
-	/** Records a failed test. Returns the test's retry delay and, if the GPU must pause too, the GPU's delay. */
-	onTestFailure(now: number, exponent: number, reason: string, hasOtherTest: boolean): { test: Wait; card?: Wait } {
+	/** Records a failed test. Returns the test's retry delay and, if the device must pause too, its delay. */
+	onTestFailure(now: number, exponent: number, reason: string, hasOtherTest: boolean): { test: Wait; device?: Wait } {
 		const failures = (this.#failedTests.get(exponent)?.failures ?? 0) + 1;
 		const test = { failures, reason, ms: doubled(failures) };
 		dropOldest(this.#failedTests.set(exponent, { ...test, until: now + test.ms }), MAX_FAILED_TESTS);
@@ -45,7 +47,7 @@ export class BackOff {
 		const isOnlyThisTest = hasOtherTest && this.#failedInRow.every((each) => each === exponent);
 		if (inRow < TEST_FAILURES_BEFORE_PAUSE || isOnlyThisTest) return { test };
 
-		return { test, card: { failures: inRow, reason, ms: doubled(inRow - 1) } };
+		return { test, device: { failures: inRow, reason, ms: doubled(inRow - 1) } };
 	}
 
 	onRunEnded(durationMs: number): void {
@@ -72,6 +74,15 @@ export class BackOff {
 	mustWait(now: number, exponent: number): boolean {
 		return now < (this.#failedTests.get(exponent)?.until ?? now);
 	}
+}
+
+/** How long a test waits before it looks at the disk again. */
+export function diskRetryMs(failures: number): number {
+	return Math.min(doubled(failures), RETRY.everyMs);
+}
+
+export function countFailures({ failures }: Wait): string {
+	return failures === 1 ? "a failure" : `${failures} failures`;
 }
 
 function doubled(failures: number): number {

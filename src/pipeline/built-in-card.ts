@@ -1,40 +1,43 @@
-// A graphics card that the built-in engine drives (--gpu), as a worker of the dispatcher. It has one compute process,
+// A graphics card that the built-in engine drives (--gpu), as a device of the pipeline. It has one compute process,
 // which mostly runs a test. Short work, such as the check of a proof, comes between two steps of that test: the test
 // saves, queues behind the short work, and then resumes.
 import { cardName } from "../engine/card-choice.ts";
-import { type Card, type Engine, EngineError, GpuError, type TestOptions, type TestResult } from "../engine/engine.ts";
+import { type Engine, EngineError, GpuError, type TestOptions, type TestResult } from "../engine/engine.ts";
 import { CARD_EXPONENTS } from "../engine/limits.ts";
-import { type Emit, TYPICAL_CARD_SPEEDUP, type Worker } from "./dispatcher.ts";
+import type { Device } from "./device.ts";
+import { TYPICAL_CARD_SPEEDUP } from "./estimates.ts";
+import type { Emit } from "./events.ts";
+import type { ChosenCard } from "./known-cards.ts";
 
 /** A trial is this share of a test, which is a few seconds at record size, but at least `min` squarings. */
 const TRIAL = { share: 1e-4, min: 1_000 };
 
-export function suitsCards(exponent: number): boolean {
-	return exponent >= CARD_EXPONENTS.min && exponent <= CARD_EXPONENTS.max;
-}
-
-export class BuiltInCard implements Worker {
+export class BuiltInCard implements Device {
 	readonly name: string;
 	readonly isBuiltIn = true;
-	readonly device: Card;
+	readonly exponents: Device["exponents"];
+	readonly absence: string | undefined;
+	readonly card: ChosenCard;
 	readonly engine: Engine;
+	msPerIteration: number | undefined;
 	/** How many requests for short work are running or queued. */
 	interruptions = 0;
 	readonly #emit: Emit;
 	#yielding = new AbortController();
-	/** The first trial for each power of two. */
+	/** The latest trial for each power of two, unless it has failed. */
 	readonly #trials = new Map<number, Promise<void>>();
-	#isMeasured = false;
 
-	constructor(device: Card, engine: Engine, emit: Emit) {
-		this.name = cardName(device);
-		this.device = device;
+	constructor(card: ChosenCard, engine: Engine, emit: Emit) {
+		this.name = cardName(card);
+		this.exponents = { min: CARD_EXPONENTS.min, max: card.maxExponent };
+		this.absence = card.absence;
+		this.card = card;
 		this.engine = engine;
 		this.#emit = emit;
 	}
 
 	secondsPerTest(exponent: number): number {
-		return this.engine.estimateSeconds(exponent) / (this.#isMeasured ? 1 : TYPICAL_CARD_SPEEDUP);
+		return this.engine.estimateSeconds(exponent) / (this.msPerIteration === undefined ? TYPICAL_CARD_SPEEDUP : 1);
 	}
 
 	async test(exponent: number, options: TestOptions & { readonly signal: AbortSignal }): Promise<TestResult> {
@@ -60,30 +63,41 @@ export class BuiltInCard implements Worker {
 	}
 
 	/** Squares for a moment, which runs the self-test and measures the speed. Rejects with GpuError if that fails. */
-	async tryOut(exponent: number): Promise<void> {
-		const iterations = Math.max(TRIAL.min, Math.round(TRIAL.share * exponent));
-		await this.interrupt({}, (engine) => engine.test(exponent, { kind: "PRP", iterations })).catch((error: unknown) => {
+	tryOut(exponent: number): Promise<void> {
+		const trial = this.#square(exponent).catch((error: unknown) => {
+			this.#trials.delete(octaveOf(exponent));
 			throw error instanceof EngineError ? new GpuError(error.message) : error;
 		});
-		this.#isMeasured = true;
-
-		const ms = Number(((1_000 * this.secondsPerTest(exponent)) / exponent).toPrecision(3));
-		this.#emit("card-ready", { program: this.name, exponent, ms_per_iteration: ms });
+		this.#trials.set(octaveOf(exponent), trial);
+		return trial;
 	}
 
-	/** Tries the card out once for exponents of about this size. */
-	async measure(exponent: number, onFailure: (error: unknown) => void): Promise<void> {
-		const octave = Math.floor(Math.log2(exponent));
-		if (!this.#trials.has(octave)) this.#trials.set(octave, this.tryOut(exponent).catch(onFailure));
-		await this.#trials.get(octave);
+	/** Tries the card out once for exponents of about this size, since a small one does not saturate it. */
+	measure(exponent: number): Promise<void> {
+		return this.#trials.get(octaveOf(exponent)) ?? this.tryOut(exponent);
 	}
 
-	/** Adds the card's name to the reports of progress. */
+	async #square(exponent: number): Promise<void> {
+		const iterations = Math.max(TRIAL.min, Math.round(TRIAL.share * exponent));
+		await this.interrupt({}, (engine) => engine.test(exponent, { kind: "PRP", iterations }));
+
+		this.msPerIteration = Number(((1_000 * this.engine.estimateSeconds(exponent)) / exponent).toPrecision(3));
+		this.#emit("card-ready", { program: this.name, exponent, ms_per_iteration: this.msPerIteration });
+	}
+
+	/** Adds the card's name to the reports of progress, and takes its speed from them. */
 	#named({ onProgress, onOverall, ...options }: TestOptions): TestOptions {
 		return {
 			...options,
-			onProgress: (progress) => onProgress?.({ ...progress, card: this.name }),
+			onProgress: (progress) => {
+				if (progress.msPerIteration > 0) this.msPerIteration = progress.msPerIteration;
+				onProgress?.({ ...progress, card: this.name });
+			},
 			onOverall: (progress) => onOverall?.({ ...progress, program: this.name }),
 		};
 	}
+}
+
+function octaveOf(exponent: number): number {
+	return Math.floor(Math.log2(exponent));
 }

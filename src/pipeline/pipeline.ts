@@ -1,23 +1,25 @@
-// An Engine that keeps cards busy, for a node with --gpu or --program and for `gimps-node work --gpu`. Each stage runs
+// An Engine that keeps devices busy, for a node with --gpu or --program and for `gimps-node work --gpu`. Each stage runs
 // where it is fastest. Tests go through the dispatcher. Stage 1 of P-1, certificates and checks of proofs interrupt a
 // built-in card's test. Trial factoring and stage 2 have processes of their own, so that they wait for no test.
 import { sum } from "../common/sum.ts";
-import { exactChoice, matchingCards, unreliableCard } from "../engine/card-choice.ts";
+import { exactChoice, unreliableCard } from "../engine/card-choice.ts";
 import { createEngine } from "../engine/create-engine.ts";
-import type { Card, Engine, EngineOptions, GpuChoice, TestResult, WorkOptions } from "../engine/engine.ts";
+import type { Engine, EngineOptions, TestResult, WorkOptions } from "../engine/engine.ts";
 import { EngineError, type FactorOptions, type FactorResult, type FactorSearch, GpuError } from "../engine/engine.ts";
-import { CARD_EXPONENTS } from "../engine/limits.ts";
-import { listCards } from "../engine/measure.ts";
 import { readHeader } from "../engine/proof-header.ts";
 import { NORMAL_PRIORITY } from "../platform/priority.ts";
-import { BuiltInCard, suitsCards } from "./built-in-card.ts";
-import { DEEP_FACTORING_TESTS, Dispatcher, type Emit, type Worker } from "./dispatcher.ts";
+import { BuiltInCard } from "./built-in-card.ts";
+import { type Device, type DeviceReport, isInRange, type TrackedDevice } from "./device.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { type Capacity, factoringDepth, secondsForAll, secondsToGo, type Work } from "./estimates.ts";
+import type { Emit } from "./events.ts";
+import type { ChosenCard } from "./known-cards.ts";
 import { type PipelineOptions, type ProgramSteps, stepsOfTest } from "./test-steps.ts";
 
 export interface PipelineEngine extends Engine {
 	test(exponent: number, options?: PipelineOptions, programSteps?: ProgramSteps): Promise<TestResult>;
 	factor(exponent: number, search: FactorSearch, options?: PipelineFactorOptions): Promise<FactorResult>;
-	/** Only an engine with cards has this, and accepts what PipelineOptions adds. */
+	/** Only an engine with devices has this, and accepts what PipelineOptions adds. */
 	readonly pipeline?: Pipeline;
 }
 
@@ -27,52 +29,53 @@ interface PipelineFactorOptions extends FactorOptions {
 }
 
 export interface Pipeline {
-	readonly dispatcher: Dispatcher<Worker>;
-	/** The number of built-in cards and external programs. */
-	readonly cardCount: number;
-	/** Whether a built-in card can test this exponent. */
+	readonly dispatcher: Dispatcher;
+	readonly devices: () => DeviceReport[];
+	/** Whether a built-in card can test this exponent, and whether a ready one can. */
 	readonly isForCards: (exponent: number) => boolean;
-	/** The duration of a test on the processor. estimateSeconds() gives that on the fastest built-in card. */
+	readonly hasReadyCard: (exponent: number) => boolean;
+	/** Whether a card that can test this exponent would be left without any of the `others`. */
+	readonly needsTest: (exponent: number, others: readonly number[]) => boolean;
+	/** The duration of a test on the processor. estimateSeconds() gives that on the fastest ready card. */
 	readonly processorSeconds: (exponent: number) => number;
+	readonly secondsForAll: (work: readonly Work[]) => number;
 	/** Checks a proof on a card if possible. Only `processor` may find fault with it. */
 	readonly checkProof: (file: string, options: WorkOptions, processor: Engine) => ReturnType<Engine["verifyProof"]>;
 }
 
 export interface PipelineSettings extends EngineOptions {
-	readonly cards: readonly Card[];
+	readonly cards: readonly ChosenCard[];
 	/** Whether `nice` also applies to the cards' processes. Default: they have normal priority. */
 	readonly isNiceForCards?: boolean;
-	/** The number of processes that factor. Default: one for each card. */
+	/** The number of processes that factor. Default: one for each device. */
 	readonly factorers?: number;
 }
 
-/** The cards that the values of --gpu stand for; true stands for all usable ones. Rejects with GpuError. */
-export async function findCards(choices: readonly GpuChoice[]): Promise<Card[]> {
-	const all = choices.length === 0 ? [] : await listCards();
-	const chosen = choices.flatMap((choice) => matchingCards(all, choice));
-	return all.filter((card) => chosen.includes(card));
+interface Dependencies {
+	readonly emit: Emit;
+	readonly programs?: readonly Device[];
+	readonly startEngine?: typeof createEngine;
 }
 
 export async function createPipeline(
 	{ cards: chosen, isNiceForCards = false, factorers, onStarved, ...options }: PipelineSettings,
-	emit: Emit,
-	programs: readonly Worker[] = [],
+	{ emit, programs = [], startEngine = createEngine }: Dependencies,
 ): Promise<Required<PipelineEngine>> {
 	const { workers } = options;
-	const cardCount = chosen.length + programs.length;
-	const memoryShares = workers + cardCount;
+	const deviceCount = chosen.length + programs.length;
+	const memoryShares = workers + deviceCount;
 	// Even with no workers, one process runs the tests that no card supports. Only this pool reports starvation.
-	const own = await createEngine({ ...options, workers: Math.max(1, workers), memoryShares, onStarved });
-	const factoring = await createEngine({ ...options, workers: factorers ?? cardCount, memoryShares });
+	const own = await startEngine({ ...options, workers: Math.max(1, workers), memoryShares, onStarved });
+	const factoring = await startEngine({ ...options, workers: factorers ?? deviceCount, memoryShares });
 	const cards: BuiltInCard[] = [];
 	for (const card of chosen) {
 		const device = { gpu: exactChoice(card), ...(!isNiceForCards && { nice: NORMAL_PRIORITY }) };
-		cards.push(new BuiltInCard(card, await createEngine({ ...options, ...device, workers: 1 }), emit));
+		cards.push(new BuiltInCard(card, await startEngine({ ...options, ...device, workers: 1 }), emit));
 	}
 
 	const engines = [own, factoring, ...cards.map(({ engine }) => engine)];
-	const dispatcher = new Dispatcher<Worker>({
-		cards: [...cards, ...programs],
+	const dispatcher = new Dispatcher({
+		devices: [...cards, ...programs],
 		workers,
 		emit,
 		now: () => performance.now(),
@@ -83,42 +86,56 @@ export async function createPipeline(
 	const closing = new AbortController();
 	/** The pending result of the latest request for a test, by exponent. */
 	const running = new Map<number, Promise<TestResult>>();
+	/** The exponents that are being factored before their test on a device. */
+	const inFactoring = new Set<number>();
 	let hasLoggedRange = false;
 
-	const isForCards = (exponent: number): boolean => cards.length > 0 && suitsCards(exponent);
+	const cardsFor = (exponent: number): TrackedDevice<BuiltInCard>[] =>
+		dispatcher.devices.filter(isCard).filter(({ device }) => isInRange(device, exponent));
+	const readyCards = (exponent: number) => cardsFor(exponent).filter(({ state }) => state === "ready");
+	const isForCards = (exponent: number): boolean => cardsFor(exponent).length > 0;
 	const processorSeconds = (exponent: number): number => own.estimateSeconds(exponent);
-	const cardSeconds = (exponent: number): number => Math.min(...cards.map((card) => card.secondsPerTest(exponent)));
-	const workingCards = (exponent: number): BuiltInCard[] =>
-		cards.filter((card) => suitsCards(exponent) && dispatcher.isWorking(card));
+	const capacity = (): Capacity => ({
+		devices: dispatcher.devices,
+		tests: dispatcher.tests,
+		workers,
+		processorSeconds,
+	});
 
-	/** Returns a handler that pauses the card if it is at fault. */
-	const pausing =
-		(card: BuiltInCard) =>
-		(error: unknown): undefined => {
+	/** Runs short work on the least occupied of these cards. Resolves with undefined if there is none, or if it fails. */
+	async function onOneOf<Result>(ready: TrackedDevice<BuiltInCard>[], run: (card: BuiltInCard) => Promise<Result>) {
+		const [card] = ready.toSorted((a, b) => a.device.interruptions - b.device.interruptions);
+		try {
+			return card && (await run(card.device));
+		} catch (error) {
 			if (!(error instanceof GpuError)) throw error;
-			if (!closing.signal.aborted) dispatcher.onCardFailure(card, error);
-		};
-
-	async function measureCards(exponent: number): Promise<void> {
-		await Promise.all(workingCards(exponent).map((card) => card.measure(exponent, pausing(card))));
+			if (!closing.signal.aborted) card!.onFailure(error.message);
+			return undefined;
+		}
 	}
 
-	/** Runs short work on the least occupied card. Resolves with undefined if there is none, or if it fails. */
-	async function onCard<Result>(exponent: number, run: (card: BuiltInCard) => Promise<Result>) {
-		const [card] = workingCards(exponent).toSorted((a, b) => a.interruptions - b.interruptions);
-		return card && run(card).catch(pausing(card));
+	async function onCard<Result>(
+		exponent: number,
+		{ signal }: WorkOptions,
+		run: (card: BuiltInCard) => Promise<Result>,
+	) {
+		await dispatcher.start(cardsFor(exponent), exponent, signal);
+		return onOneOf(readyCards(exponent), run);
 	}
 
 	function stageOneOf(exponent: number, jobOptions: WorkOptions) {
 		return (b1: number) =>
-			onCard(exponent, (card) =>
+			onCard(exponent, jobOptions, (card) =>
 				card.interrupt(jobOptions, (engine, named) => engine.runStageOne(exponent, b1, named)),
 			);
 	}
 
-	const factorBeforeTest: Engine["factorBeforeTest"] = (exponent, request, { signal, onOverall } = {}) => {
-		if (!isForCards(exponent)) return factoring.factorBeforeTest(exponent, request, { signal, onOverall });
+	function factorAhead<Result>(exponent: number, search: Promise<Result>): Promise<Result> {
+		inFactoring.add(exponent);
+		return search.finally(() => inFactoring.delete(exponent));
+	}
 
+	const factorBeforeTest: Engine["factorBeforeTest"] = (exponent, request, { signal, onOverall } = {}) => {
 		const onProgress: WorkOptions["onProgress"] = ({ iteration, iterations, card }) =>
 			onOverall?.({
 				exponent,
@@ -128,13 +145,31 @@ export async function createPipeline(
 				done: 0,
 				secondsToGo: 0,
 			});
-		const onStageOne = stageOneOf(exponent, { signal, onProgress });
-		return factoring.factorBeforeTest(exponent, { ...request, hasCard: true }, { signal, onOverall, onStageOne });
+		const hasCard = isForCards(exponent);
+		const jobOptions = {
+			signal,
+			onOverall,
+			...(hasCard && { onStageOne: stageOneOf(exponent, { signal, onProgress }) }),
+		};
+		return factorAhead(exponent, factoring.factorBeforeTest(exponent, { ...request, hasCard }, jobOptions));
+	};
+
+	const factor: PipelineEngine["factor"] = async (exponent, search, { isBeforeTest = false, ...jobOptions } = {}) => {
+		if (!isForCards(exponent)) return factoring.factor(exponent, search, jobOptions);
+
+		// Trial factoring on its own never uses a card, and so does not try one.
+		if (isBeforeTest || search.method !== "TF") await onCard(exponent, jobOptions, (card) => card.measure(exponent));
+
+		const isAwaited = isBeforeTest && running.size < cards.length;
+		const depth = { ...factoringDepth(exponent, cardsFor(exponent), isAwaited), hasCard: true };
+		const onStageOne = stageOneOf(exponent, jobOptions);
+		const result = factoring.factor(exponent, search, { ...jobOptions, depth, onStageOne });
+		return isBeforeTest ? factorAhead(exponent, result) : result;
 	};
 
 	function testOffCard(exponent: number, request: PipelineOptions): Promise<TestResult> {
 		if (cards.length > 0 && !hasLoggedRange) {
-			const range = `${CARD_EXPONENTS.min} to ${CARD_EXPONENTS.max}`;
+			const range = `${cards[0]!.exponents.min} to ${Math.max(...cards.map(({ exponents }) => exponents.max))}`;
 			options.onLog?.(`graphics cards take exponents from ${range}: M${exponent} runs on the processor`, "off-card");
 			hasLoggedRange = true;
 		}
@@ -148,11 +183,16 @@ export async function createPipeline(
 		}
 
 		const signal = AbortSignal.any([closing.signal, request.signal ?? closing.signal]);
-		const parts = { dispatcher, own, factorBeforeTest, programSteps };
+		const estimate = (): number => {
+			const tracked = dispatcher.tests.find(({ steps }) => steps.exponent === exponent);
+			const seconds = tracked === undefined ? Infinity : secondsToGo(tracked, capacity());
+			return Number.isFinite(seconds) ? seconds : 0;
+		};
+		const parts = { own, factorBeforeTest, programSteps, secondsToGo: estimate };
 
 		// Wait for any earlier, cancelled run of this exponent, because it may still be saving.
 		const result: Promise<TestResult> = Promise.allSettled([running.get(exponent) ?? Promise.resolve()])
-			.then(() => measureCards(exponent))
+			.then(() => onOneOf(readyCards(exponent), (card) => card.measure(exponent)))
 			.then(() => stepsOfTest(exponent, { ...request, signal }, parts))
 			.then((steps) => dispatcher.test(steps))
 			.finally(() => running.get(exponent) === result && running.delete(exponent));
@@ -163,7 +203,7 @@ export async function createPipeline(
 	const checkProof: Pipeline["checkProof"] = async (file, jobOptions, processor) => {
 		const { exponent } = await readHeader(file);
 		let suspect: BuiltInCard | undefined;
-		const first = await onCard(exponent, async (card) => {
+		const first = await onCard(exponent, jobOptions, async (card) => {
 			const checked = card.interrupt(jobOptions, (engine, named) => engine.verifyProof(file, named));
 			const verdict = await checked.catch((error: unknown) => {
 				if (!(error instanceof EngineError) || error instanceof GpuError) throw error;
@@ -175,39 +215,78 @@ export async function createPipeline(
 
 		const verdict = await processor.verifyProof(file, jobOptions);
 		if (suspect !== undefined && verdict.refusal === null) {
-			const reason = `M${exponent}: a valid proof has failed on the card: ${unreliableCard(suspect.device)}`;
-			dispatcher.onCardFailure(suspect, new GpuError(reason));
+			const reason = `M${exponent}: a valid proof has failed on the card: ${unreliableCard(suspect.card)}`;
+			cardsFor(exponent)
+				.find(({ device }) => device === suspect)!
+				.onFailure(reason);
 		}
 		return verdict;
 	};
 
+	/** The exponents in factoring are dealt to the devices that are not failing, as the tests will be. */
+	function devices(): DeviceReport[] {
+		const reports = dispatcher.devices.map((tracked) => ({ tracked, factoring: new Array<number>() }));
+		for (const exponent of inFactoring) {
+			const suitable = reports.filter(
+				({ tracked }) => tracked.state !== "failing" && isInRange(tracked.device, exponent),
+			);
+			suitable.toSorted((a, b) => a.factoring.length - b.factoring.length)[0]?.factoring.push(exponent);
+		}
+
+		return reports.map(({ tracked, factoring: exponents }) => ({
+			name: tracked.device.name,
+			state: tracked.state,
+			ms_per_iteration: tracked.device.msPerIteration ?? null,
+			testing: dispatcher.tests.find(({ place }) => place === tracked)?.steps.exponent ?? null,
+			factoring: exponents,
+		}));
+	}
+
+	/** A card needs a test in its range for itself, and one for each card with a smaller range. */
+	const needsTest: Pipeline["needsTest"] = (exponent, others) =>
+		cardsFor(exponent).some(({ device }) => {
+			const rivals = cards.filter(({ exponents }) => exponents.max <= device.exponents.max);
+			return others.filter((other) => isInRange(device, other)).length < rivals.length;
+		});
+
+	function estimateSeconds(exponent: number): number {
+		const onCards = readyCards(exponent).map(({ device }) => device.secondsPerTest(exponent));
+		return onCards.length > 0 ? Math.min(...onCards) : processorSeconds(exponent);
+	}
+
 	return {
 		...own,
-		parallel: workers + cardCount,
-		pipeline: { dispatcher, cardCount, isForCards, processorSeconds, checkProof },
-		test,
-		async factor(exponent, search, { isBeforeTest = false, ...jobOptions } = {}) {
-			if (!isForCards(exponent)) return factoring.factor(exponent, search, jobOptions);
-
-			await measureCards(exponent);
-			const isAwaited = isBeforeTest && running.size < cards.length;
-			const testSeconds = (isAwaited ? 1 : DEEP_FACTORING_TESTS) * cardSeconds(exponent);
-			const depth = { testSeconds, isTrialOnly: false, hasCard: true };
-			return factoring.factor(exponent, search, { ...jobOptions, depth, onStageOne: stageOneOf(exponent, jobOptions) });
+		parallel: workers + deviceCount,
+		pipeline: {
+			dispatcher,
+			devices,
+			isForCards,
+			hasReadyCard: (exponent) => readyCards(exponent).length > 0,
+			needsTest,
+			processorSeconds,
+			secondsForAll: (work) => secondsForAll(work, capacity()),
+			checkProof,
 		},
+		test,
+		factor,
 		certify: async (request, jobOptions = {}) =>
-			(await onCard(request.exponent, (card) =>
+			(await onCard(request.exponent, jobOptions, (card) =>
 				card.interrupt(jobOptions, (engine, named) => engine.certify(request, named)),
 			)) ?? factoring.certify(request, jobOptions),
 		removeSupersededSaves: (isSuperseded) =>
 			own.removeSupersededSaves((exponent) => isSuperseded(exponent) && !running.has(exponent)),
-		estimateSeconds: (exponent) => (isForCards(exponent) ? cardSeconds(exponent) : processorSeconds(exponent)),
+		estimateSeconds,
 		squarings: () => sum(engines.map((engine) => engine.squarings())),
 		cpuSeconds: () => sum(engines.map((engine) => engine.cpuSeconds())),
 		hangs: () => engines.flatMap((engine) => engine.hangs?.() ?? []),
 		async close() {
 			closing.abort();
-			await Promise.all([Promise.allSettled(running.values()), ...engines.map((engine) => engine.close())]);
+			const ended = [dispatcher.close(), Promise.allSettled(running.values())];
+			await Promise.all([...ended, ...engines.map((engine) => engine.close())]);
 		},
 	};
+}
+
+function isCard(tracked: TrackedDevice): tracked is TrackedDevice<BuiltInCard> {
+	return tracked.device instanceof BuiltInCard;
 }

@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { attempt } from "../../src/common/attempt.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import { createPipeline, findCards } from "../../src/pipeline/pipeline.ts";
+import type { Emit } from "../../src/pipeline/events.ts";
+import { findCards } from "../../src/pipeline/known-cards.ts";
+import { createPipeline } from "../../src/pipeline/pipeline.ts";
 import { NEEDS_POCL, POCL, stubDriver } from "../engine/gpu/drivers.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
@@ -76,9 +78,11 @@ async function startPipeline(fault: Record<string, string>, dataDir: string) {
 	onTestFinished(() => void vi.unstubAllEnvs());
 
 	const reasons: string[] = [];
-	const engine = await createPipeline({ ...SETTINGS, dataDir, cards: await findCards([0]) }, (...[, facts]) => {
+	const emit: Emit = (...[, facts]) => {
 		if ("reason" in facts) reasons.push(facts.reason);
-	});
+	};
+	const { cards } = await findCards([0], { dataDir });
+	const engine = await createPipeline({ ...SETTINGS, dataDir, cards }, { emit });
 	onTestFinished(() => engine.close());
 	return { ...engine, reasons };
 }
@@ -184,25 +188,58 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		expect((await node.state()).hunt!.warnings).toEqual([]);
 	});
 
-	test("a failing card raises a warning, and its test waits", async ({ bed }) => {
+	test("a card that fails, or is missing at the next start, raises a warning and is retried", async ({ bed }) => {
 		const dir = bed.folder();
 		writeFileSync(join(dir, "worktodo.txt"), `PRP=1,2,${FIRST},-1\n`);
 		const alert = ["--on-warning", `echo "$GIMPS_WARNING" >"${dir}/alert"`];
-		const env = { ...FAST_TIMERS, ...stubDriver({ STUB_FAULT: "compiler" }) };
-		const work = bed.run(["work", "--dir", dir, "--gpu", "0", "--workers", "0", ...alert], { env });
-
+		const start = (gpu: string, env: object) =>
+			bed.run(["work", "--dir", dir, "--gpu", gpu, "--workers", "0", ...alert], { env: { ...FAST_TIMERS, ...env } });
 		const alerted = () => existsSync(join(dir, "alert")) && readFileSync(join(dir, "alert"), "utf8");
-		expect(await until("the command has run", alerted)).toMatch(/^card 0 .* is paused after/);
 		const status = async () => (await command(bed, ["status", "--dir", dir])).stdout;
+
+		const work = start("0", stubDriver({ STUB_FAULT: "compiler" }));
+		expect(await until("the command has run", alerted)).toMatch(/^card 0 .* is paused after/);
 		await expect.poll(status).toContain(`M${FIRST} waits for a card`);
-		expect(work.hasEnded).toBe(false);
+		expect(await status()).not.toMatch(/is idle|all done in/);
+		expect((await command(bed, ["resume", "--dir", dir])).stderr).toMatch(/^the work is retrying card 0 /);
+		work.child.kill("SIGTERM");
+		await work.ended;
+
+		const noDriver = { OCL_ICD_VENDORS: bed.folder() };
+		expect((await start("1", noDriver).ended).code).toBe(1);
+
+		const again = start("0", noDriver);
+		await until("it says so", () => /^paused card 0 .* it is missing/m.test(again.stderr));
+		await expect.poll(status).toMatch(/^device +card 0 .*: failing$/m);
 		expect(readdirSync(dir)).not.toContain("results.json.txt");
+	});
+
+	test("a member sees the card, and searches on the processor after giving it up", async ({ bed }) => {
+		const [cwd, port] = [bed.folder(), await freePorts(2)];
+		const run = (line: string) => bed.run(line.split(" "), { cwd, env: POCL });
+		const statusWith = async (line: string) => {
+			const node = run(line);
+			await node.logged("node started");
+			const status = run("status");
+			await status.ended;
+			await node.end("SIGTERM");
+			return status.stdout;
+		};
+
+		await run(`invite club.txt --from 90000 --to 99000 --peers 127.0.0.1:${port + 1}`).ended;
+		expect(await statusWith(`join club.txt --port ${port} --gpu 0 --workers 0`)).toMatch(/^Devices +card 0 /m);
+		expect(await statusWith("join --no-gpu")).not.toMatch(/Devices|is not searching/);
+		expect(await statusWith("join --workers 0 --no-gpu")).toContain("is not searching");
+		expect(await statusWith("join --no-gpu")).toContain("is not searching");
 	});
 
 	it("factors deeply before a test only if the card has another", async () => {
 		const engine = await startPipeline({ STUB_FAULT: "compiler" }, temporaryFolder());
 		const bitsOf = async (isBeforeTest: boolean) =>
 			Object(await engine.factor(SECOND, { method: "TF", from: 30 }, { isBeforeTest })).bits;
+
+		await engine.factor(SECOND, { method: "TF", from: 29, bits: 30 });
+		expect(engine.reasons, "trial factoring alone does not try the card").toEqual([]);
 
 		const [awaited, deep] = [await bitsOf(true), await bitsOf(false)];
 		expect(awaited).toBeLessThan(deep - 1);

@@ -4,7 +4,7 @@ import { Factoring } from "../../src/engine/factoring/factoring.ts";
 import { loadFactorKernel } from "../../src/engine/factoring/factor-kernel.ts";
 import { bestBounds, costInSquarings, factorProbability } from "../../src/engine/factoring/p-minus-1-bound.ts";
 import { CostModel } from "../../src/engine/host/cost-model.ts";
-import { DEEP_FACTORING_TESTS } from "../../src/pipeline/dispatcher.ts";
+import { DEEP_FACTORING_TESTS } from "../../src/pipeline/estimates.ts";
 
 const [EXPONENT, SLOTS] = [160_000_103, 100];
 

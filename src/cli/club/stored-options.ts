@@ -64,6 +64,7 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Store
 
 	const replaced = [...Object.keys(typed), ...excludedBy((name) => config.given.has(name))];
 	if (typed["file"] !== undefined) replaced.push(ONE_RUN_OPTION);
+	if (losesLastDevice(stored, replaced, config) && String(stored["workers"]) === "0") replaced.push("workers");
 
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
 	const kept = withPathsMoved(Object.fromEntries(Object.entries(stored).filter(isKept)), homeOf(config), process.cwd());
@@ -79,6 +80,12 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Store
 export function commandFoldersOf(argv: CommandLine, folders: Folders): Record<string, string | undefined> {
 	const isFromFile = (name: string): boolean => (argv[name] ?? process.env[environmentName(name)]) === undefined;
 	return Object.fromEntries(COMMAND_OPTIONS.map((name) => [name, folders[isFromFile(name) ? "config" : name]]));
+}
+
+/** Whether the command line gives up the last card or program, without which a stored --workers 0 would test nothing. */
+function losesLastDevice(stored: CommandLine, replaced: readonly string[], { gpu, program }: NodeConfig): boolean {
+	const earlier = ["gpu", "program"].filter((name) => (stored[name] ?? false) !== false);
+	return earlier.length > 0 && earlier.every((name) => replaced.includes(name)) && gpu.length + program.length === 0;
 }
 
 /** The folder from which stored paths start. */

@@ -6,6 +6,7 @@ import { attempt } from "../../common/attempt.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
+import type { DeviceReport } from "../../pipeline/device.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError } from "../../platform/file-error.ts";
 import { processExists } from "../../platform/process-exists.ts";
@@ -50,6 +51,7 @@ interface StatusFileOptions {
 	/** Returns the warnings to show in addition to `failures`. */
 	readonly warnings: () => Warnings<"hung" | "card" | "deleted_line" | "primenet" | "old_lock" | "alert_failed">;
 	readonly notes?: () => readonly string[];
+	readonly devices?: (() => readonly DeviceReport[]) | undefined;
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
 }
@@ -128,6 +130,12 @@ function statusOf(options: StatusFileOptions, running: boolean, writeFailures: r
 		status_unwritable: writeFailures,
 	};
 
+	const devices = options.devices?.();
+	const secondsToGo = progress.secondsToGo();
+	// With cards, a test on the processor ends with the others at the latest, because an idle card takes it over.
+	const limited = (shown: ShownProgress): ShownProgress =>
+		devices && secondsToGo && (shown.secondsToGo ?? 0) > secondsToGo ? { ...shown, secondsToGo } : shown;
+
 	return {
 		program: { name: "gimps-node", version: VERSION },
 		pid: process.pid,
@@ -136,7 +144,7 @@ function statusOf(options: StatusFileOptions, running: boolean, writeFailures: r
 		running,
 		paused: pauses.reason ?? null,
 		results: resultCount(),
-		secondsToGo: progress.secondsToGo() ?? null,
+		secondsToGo: secondsToGo ?? null,
 		...(!progress.areEstimatesSettled() && { isEstimateEarly: true }),
 		computing: running && options.isComputing(),
 		setAside: options.setAside(),
@@ -147,8 +155,9 @@ function statusOf(options: StatusFileOptions, running: boolean, writeFailures: r
 		notes: options.notes?.() ?? [],
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,
-			...describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1)),
+			...limited(describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1))),
 		})),
+		...(devices && { devices }),
 	};
 }
 

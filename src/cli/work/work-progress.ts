@@ -1,10 +1,10 @@
 // Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which
 // assignment of worktodo.txt the worker is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go,
 // line 2 of 4, all done in 4 min 25 s".
-import { sum } from "../../common/sum.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
+import type { Pipeline } from "../../pipeline/pipeline.ts";
 import { type Progress, type ProgressOptions, progressLine, remainingSeconds } from "../terminal/progress.ts";
 import { duration } from "../terminal/format.ts";
 
@@ -20,12 +20,7 @@ const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
 
-export function workProgress({
-	workers,
-	cards = 0,
-	stream,
-	now,
-}: { readonly workers: number; readonly cards?: number } & ProgressOptions) {
+export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
 	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines
 	// with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
@@ -38,6 +33,7 @@ export function workProgress({
 	// engine exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
+	let pipeline: Pipeline | undefined;
 
 	let lastEstimate: { readonly seconds: number | undefined; readonly validUntil: number } | undefined;
 
@@ -58,7 +54,7 @@ export function workProgress({
 	function estimateSecondsToGo(): number | undefined {
 		const { running, waiting, isUnread } = queue();
 		if (isUnread) return undefined;
-		if (cards > 0) return secondsOnCards({ running, waiting });
+		if (pipeline !== undefined) return secondsWithCards(pipeline, { running, waiting });
 
 		const busySeconds = displays.map((_, i) => {
 			const assignment = running.get(i + 1)?.assignment;
@@ -75,16 +71,34 @@ export function workProgress({
 		return Number.isFinite(seconds) ? seconds : undefined;
 	}
 
-	/** The cards do nearly everything, and in the end take over the processor's tests. */
-	function secondsOnCards({ running, waiting }: Pick<QueueState, "running" | "waiting">): number | undefined {
-		const secondsOf = (line: Assignment): number => totalSeconds(line, testSeconds(line.exponent));
-		const ofRunning = Array.from(running, ([worker, { assignment }]) => {
-			const { kind, iteration = 0, iterations = 1 } = squaringsByWorker.get(worker) ?? {};
-			return secondsOf(assignment) * (kind === "LL" || kind === "PRP" ? 1 - iteration / iterations : 1);
-		});
+	function secondsWithCards(
+		{ secondsForAll, hasReadyCard }: Pipeline,
+		{ running, waiting }: Pick<QueueState, "running" | "waiting">,
+	): number | undefined {
+		const workOf = (line: Assignment, share = 1) => ({ exponent: line.exponent, tests: share * totalSeconds(line, 1) });
+		const ofRunning = Array.from(running, ([worker, { assignment }]) => workOf(assignment, 1 - testedShare(worker)));
+		const total = secondsForAll([...ofRunning, ...Array.from(waiting, (line) => workOf(line))]);
 
-		const seconds = sum([...ofRunning, ...Array.from(waiting, secondsOf)]) / cards;
+		// A test on the processor does not count with its own time if a card will take it over.
+		const isMoving = (progress: Progress): boolean =>
+			isTest(progress) && progress.card === undefined && hasReadyCard(progress.exponent);
+		const reports = [...running.keys()].flatMap((worker) => latest(worker) ?? []);
+		const seconds = Math.max(total, ...reports.filter((progress) => !isMoving(progress)).map(remainingSeconds));
 		return Number.isFinite(seconds) ? seconds : undefined;
+	}
+
+	function testedShare(worker: number): number {
+		const progress = latest(worker);
+		if (progress?.kind === "waiting") return progress.done;
+
+		const squarings = squaringsByWorker.get(worker);
+		return squarings !== undefined && isTest(squarings) ? squarings.iteration / squarings.iterations : 0;
+	}
+
+	/** Returns the progress of the worker's current assignment, ignoring any stale report from an earlier assignment. */
+	function latest(worker: number): Progress | undefined {
+		const progress = latestByWorker.get(worker);
+		return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
 	}
 
 	/**
@@ -107,8 +121,9 @@ export function workProgress({
 
 	const clearAll = (): void => displays.forEach((display) => display.clear());
 	return {
-		track: (getQueue: () => QueueState, estimateTestSeconds: (exponent: number) => number): void => {
+		track: (getQueue: () => QueueState, estimateTestSeconds: (exponent: number) => number, cards?: Pipeline): void => {
 			queue = getQueue;
+			pipeline = cards;
 			testSeconds = estimateTestSeconds;
 		},
 		show: (worker: number, progress: Progress): void => {
@@ -116,13 +131,7 @@ export function workProgress({
 			if ("iteration" in progress) squaringsByWorker.set(worker, progress);
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
-		/**
-		 * Returns the progress of the worker's current assignment, ignoring any stale report from an earlier assignment.
-		 */
-		latest: (worker: number): Progress | undefined => {
-			const progress = latestByWorker.get(worker);
-			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
-		},
+		latest,
 		/** The worker's latest progress report with squarings. It is kept during steps that do no squarings. */
 		latestSquarings: (worker: number): TestProgress | undefined => squaringsByWorker.get(worker),
 		log: (message: string): void => {
@@ -139,6 +148,10 @@ export function workProgress({
 			[...latestByWorker.keys()].every((worker) => displays[worker - 1]!.isEstimateSettled()),
 		secondsToGo,
 	};
+}
+
+function isTest(progress: Progress): progress is TestProgress {
+	return progress.kind === "LL" || progress.kind === "PRP";
 }
 
 /**

@@ -97,8 +97,8 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	ignoreOutputErrors();
 
 	const config = await withCores(given, (line) => process.stderr.write(`${line}\n`));
-	const { count: cards, lines, createEngine } = await chooseCards(config);
-	const progress = workProgress({ workers: lines, cards, stream: process.stderr });
+	const { lines, createEngine } = await chooseCards(config);
+	const progress = workProgress({ workers: lines, stream: process.stderr });
 	const credit = creditFor(config, progress.log);
 	const { workers, threads, nice, throttle, memory } = config;
 	const settings = { workers, threads, nice, throttle, ...(memory === null ? {} : { memoryMib: memory }) };
@@ -157,7 +157,7 @@ async function work(
 	/** The exponents of the tests that need disk space, to start, to go on or to write their proof. */
 	const waitingForDisk = new Set<number>();
 	const { pipeline } = engine;
-	const testers = config.workers + (pipeline?.cardCount ?? 0);
+	const testers = config.workers + (pipeline?.dispatcher.devices.length ?? 0);
 
 	// 1. Open the folder.
 	const folder = new WorkFolder({
@@ -175,10 +175,11 @@ async function work(
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (test, stop) => {
+		proofFor: (test, stop, onDiskFull) => {
 			const onWait = (reason: string): void => {
 				waitingForDisk.add(test.exponent);
 				log(`M${test.exponent}: ${reason}`);
+				onDiskFull?.();
 			};
 			const patience = { signal: stop, onWait };
 			return proofFor(test, { ...config, workers: testers }, { folder, log, patience }).finally(() =>
@@ -201,7 +202,7 @@ async function work(
 			client?.intake.onProgress(step.exponent);
 		},
 		onStep: (worker, step) => {
-			waitingForDisk.delete(step.exponent);
+			if (step.kind !== "waiting") waitingForDisk.delete(step.exponent);
 			progress.show(worker, step);
 		},
 		onDiskFull: (exponent) => waitingForDisk.add(exponent),
@@ -233,6 +234,7 @@ async function work(
 	progress.track(
 		() => workers.queue,
 		(exponent) => engine.estimateSeconds(exponent),
+		pipeline,
 	);
 
 	// 3. Start watching for reasons to pause, and writing the status file.
@@ -259,14 +261,16 @@ async function work(
 				return refuse("gimps-node work only supports pause, resume and leave");
 			}
 
-			if (command === "resume") pipeline?.dispatcher.resume();
+			const wasPaused = pauses.reason !== undefined;
+			const retried = command === "resume" ? (pipeline?.dispatcher.resume() ?? []) : [];
 			const obeying = pauses.obey(command, request.forMs);
 			writeStatus(true);
 			const outcome = await obeying;
 
 			// Write the status again, to include any warning about a failed save.
 			writeStatus(true);
-			return say(`the work ${outcome}`);
+			if (retried.length === 0) return say(`the work ${outcome}`);
+			return say(...(wasPaused ? [`the work ${outcome}`] : []), `the work is retrying ${retried.join(", ")}`);
 		},
 		(reason) => log(`cannot respond to pause and resume commands: ${reason}`),
 	);
@@ -304,6 +308,7 @@ async function work(
 			alert_failed: alerts.failures,
 		}),
 		notes: () => [...engine.notes(), ...(workers.isLeaving && !workers.hasLeft ? [LEAVING_NOTE] : [])],
+		devices: pipeline?.devices,
 		failures: problems.failures,
 		log,
 	});

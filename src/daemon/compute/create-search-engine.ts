@@ -7,7 +7,7 @@ import type { ProgramEngineOptions } from "./cards/program-engine.ts";
 import type { SearchEngine } from "./search-engine.ts";
 
 /**
- * Creates the search engine. Rejects with GpuError if a chosen card cannot be used. If `signal` aborts during startup,
+ * Creates the search engine. Rejects with GpuError if a choice has never matched a card. If `signal` aborts during startup,
  * an idle engine is returned so that the node can stop quickly.
  */
 export async function createSearchEngine(
@@ -18,9 +18,13 @@ export async function createSearchEngine(
 ): Promise<SearchEngine> {
 	if (commands.length === 0 && gpu.length === 0) return createEngine(options);
 
-	const { createPipeline, findCards } = await import("../../pipeline/pipeline.ts");
-	const settings = { ...options, cards: await findCards(gpu), isNiceForCards: given.has("nice") };
-	if (commands.length === 0) return createPipeline(settings, emit);
+	const { findCards } = await import("../../pipeline/known-cards.ts");
+	const { cards, remember } = await findCards(gpu, options);
+	remember();
+
+	const { createPipeline } = await import("../../pipeline/pipeline.ts");
+	const settings = { ...options, cards, isNiceForCards: given.has("nice") };
+	if (commands.length === 0) return createPipeline(settings, { emit });
 
 	const { recognise } = await import("./cards/recognise.ts");
 	const { createProgramEngine } = await import("./cards/program-engine.ts");

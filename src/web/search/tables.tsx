@@ -1,6 +1,7 @@
 // The tables of the view "Search". Their rows are those of `gimps-node status` (status/describe/), combined for all
 // nodes that report to the dashboard.
 import { memberTable } from "../../status/describe/club-overview.ts";
+import { describeDevices } from "../../status/describe/devices.ts";
 import type { OverviewRow, OverviewTable, Tone } from "../../status/describe/overview-parts.ts";
 import { resultRow, testRows } from "../../status/describe/overview.ts";
 import { LONG_TEST_EXPONENT } from "../../status/describe/running-tests.ts";
@@ -30,7 +31,8 @@ export function workerTable(now: number | null): OverviewTable {
 			return { ...row, cells: [node.name, activityOf(node), ...row.cells] };
 		});
 	});
-	return { title: "Workers", columns: ["Node", "State", "Number", "Stage", "Finishes"], rows, notes: [] };
+	const notes = describeDevices(network.awakeStates).map((line) => `${line}.`);
+	return { title: "Workers", columns: ["Node", "State", "Number", "Stage", "Finishes"], rows, notes };
 }
 
 /** The members as `reporter` knows them. A node that reports to the dashboard knows its own state better. */

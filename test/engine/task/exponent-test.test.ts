@@ -1,21 +1,23 @@
 import { describe, expect, it } from "vitest";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
-import type { TestRequest } from "../../../src/engine/engine.ts";
+import type { Card, OverallProgress, TestRequest } from "../../../src/engine/engine.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
+import { temporaryFolder } from "../../helpers/clean-up.ts";
+import { fakeCard } from "../../pipeline/fake-machine.ts";
 import { bigIntSquarers } from "../squaring/bigint-source.ts";
 
-describe("P-1 before a test", () => {
-	const quiet = {
-		dataDir: null,
-		saveIntervalMs: 1e6,
-		signal: new AbortController().signal,
-		onProgress: () => {},
-		onSquarings: () => {},
-		onWarning: () => {},
-	};
+const quiet = {
+	dataDir: null,
+	saveIntervalMs: 1e6,
+	signal: new AbortController().signal,
+	onProgress: () => {},
+	onSquarings: () => {},
+	onWarning: () => {},
+};
 
+describe("P-1 before a test", () => {
 	it("comes after trial factoring, once, and never in an interim run", async () => {
 		const calls: string[] = [];
 		const factoring = new Factoring({
@@ -41,4 +43,30 @@ describe("P-1 before a test", () => {
 		expect(await test({ factorFirst: false })).toMatchObject({ iterations: 65 });
 		expect(calls).toEqual(["2kp + 1", "bounds of 67", "2kp + 1", "bounds of 67", "tried 100"]);
 	});
+});
+
+it("predicts from a save's speed only while all its time is from this device", async () => {
+	const exponent = 619_979;
+	const [dataDir, costs] = [temporaryFolder(), new CostModel()];
+	const factoring = new Factoring({ dataDir: null, loadKernel: loadFactorKernel, costs, onWarning: () => {} });
+
+	/** Runs until the first report of progress. BigInt is far slower than the typical machine of `costs`. */
+	async function usesSavedSpeed(card: Card | undefined): Promise<boolean> {
+		const stop = new AbortController();
+		const reports: OverallProgress[] = [];
+		const context = { ...quiet, dataDir, card, factoring, squarers: bigIntSquarers, slowdown: () => 1 };
+		const callbacks = { onProgress: () => stop.abort(), onOverall: (report: OverallProgress) => reports.push(report) };
+		const test = new ExponentTest(
+			{ exponent, kind: "PRP", factorFirst: false },
+			{ ...context, ...callbacks, progressIntervalMs: 0, signal: stop.signal },
+		);
+
+		await expect(test.test()).rejects.toThrow("abort");
+		return reports.find(({ stageDone = 0 }) => stageDone > 0)!.secondsToGo > 2 * costs.testSeconds(exponent);
+	}
+
+	await usesSavedSpeed(fakeCard(0));
+	expect(await usesSavedSpeed(fakeCard(0))).toBe(true);
+	expect(await usesSavedSpeed(undefined)).toBe(false);
+	expect(await usesSavedSpeed(undefined)).toBe(false);
 });

@@ -5,7 +5,8 @@ import { setImmediate as settlePromises } from "node:timers/promises";
 import { sum } from "../../../src/common/sum.ts";
 import type { FactoredResult, FactoringDepth, TestResult } from "../../../src/engine/engine.ts";
 import { bestBounds, costInSquarings } from "../../../src/engine/factoring/p-minus-1-bound.ts";
-import { Dispatcher, type Steps, type Worker } from "../../../src/pipeline/dispatcher.ts";
+import { Dispatcher } from "../../../src/pipeline/dispatcher.ts";
+import type { Steps } from "../../../src/pipeline/tracked-test.ts";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { turnOf } from "../../../src/search/shared/proofs/proof-offers.ts";
 import { Timer } from "../../../src/simulation/clock.ts";
@@ -137,6 +138,8 @@ class Club extends Volunteers {
 	}
 }
 
+const CARD = { name: "card", isBuiltIn: true, exponents: { min: 0, max: Infinity }, tryOut: async () => {} } as const;
+
 class Member extends Machine {
 	readonly processor: Device;
 	readonly card: Device | undefined;
@@ -146,7 +149,7 @@ class Member extends Machine {
 	readonly #club: Club;
 	readonly #workers: number;
 	readonly #tests = new Map<number, AbortController>();
-	#dispatcher!: Dispatcher<Worker>;
+	#dispatcher!: Dispatcher;
 	#run = new AbortController();
 	#onSince = 0;
 
@@ -179,8 +182,8 @@ class Member extends Machine {
 		const { testMs } = this.options;
 		this.#run = new AbortController();
 		this.#onSince = this.#club.clock.now;
-		this.#dispatcher = new Dispatcher<Worker>({
-			cards: [{ name: "card", isBuiltIn: true, secondsPerTest: () => testMs / 1_000 }],
+		this.#dispatcher = new Dispatcher({
+			devices: [{ ...CARD, secondsPerTest: () => testMs / 1_000 }],
 			workers: this.#workers,
 			emit: (...[name]) => {
 				this.#club.warnings.push(name);
@@ -248,7 +251,7 @@ class Member extends Machine {
 		running.then(finish, ignoreAbort(signal));
 	}
 
-	#stepsOf(exponent: number, signal: AbortSignal): Steps<Worker> {
+	#stepsOf(exponent: number, signal: AbortSignal): Steps {
 		const shareDone = (): number => this.#shareDone(exponent);
 		const history = { seconds: 0, errors: 0, roundOff: 0, transformLength: 0, iterations: exponent };
 		const shift = 1 + this.#club.machines.indexOf(this);
@@ -265,8 +268,8 @@ class Member extends Machine {
 		return {
 			exponent,
 			signal,
-			get state() {
-				return shareDone() > 0 ? "saved" : "new";
+			get saves() {
+				return shareDone() > 0 ? "engine" : "none";
 			},
 			get done() {
 				return shareDone();
@@ -274,7 +277,6 @@ class Member extends Machine {
 			suits: () => true,
 			factor: (depth, until) => this.#factor(exponent, depth, until),
 			runOn: async (_, until) => void (await runOn(this.card!, this.options.testMs, until)),
-			tryOut: () => Promise.resolve(),
 			verify: () => Promise.resolve(result),
 			runOnProcessor: (until) => runOn(this.processor, CORE_TEST_MS, until),
 		};

@@ -6,12 +6,14 @@ import {
 	EngineError,
 	type FactoredResult,
 	type FactoringDepth,
-	GpuError,
 	type ResidueResult,
 	type TestResult,
 } from "../../../src/engine/engine.ts";
 import { bestBounds, costInSquarings } from "../../../src/engine/factoring/p-minus-1-bound.ts";
-import { Dispatcher, type Steps, type Worker } from "../../../src/pipeline/dispatcher.ts";
+import type { Device } from "../../../src/pipeline/device.ts";
+import { Dispatcher } from "../../../src/pipeline/dispatcher.ts";
+import { DeviceError } from "../../../src/pipeline/errors.ts";
+import type { Steps } from "../../../src/pipeline/tracked-test.ts";
 import { Timer } from "../../../src/simulation/clock.ts";
 import { prpResidueOf } from "../residues.ts";
 import { type Machine, type MachineEngine, type MachineOptions, pretendedFactor } from "./machine.ts";
@@ -23,7 +25,7 @@ export interface CardMachineOptions extends MachineOptions {
 	readonly speedups: readonly number[];
 }
 
-interface Card extends Worker {
+interface Card extends Device {
 	busyMs: number;
 	isBroken: boolean;
 }
@@ -38,7 +40,7 @@ const START_MS = 60_000;
 export class CardMachine implements MachineEngine {
 	readonly machine: Machine;
 	readonly cards: readonly Card[];
-	readonly dispatcher: Dispatcher<Card>;
+	readonly dispatcher: Dispatcher;
 	readonly events: string[] = [];
 	/** Makes the next test on a card find a prime. */
 	findsPrime = false;
@@ -60,12 +62,18 @@ export class CardMachine implements MachineEngine {
 		this.cards = speedups.map((speedup, index) => ({
 			name: `card ${index + 1}`,
 			secondsPerTest: () => testMs / 1_000 / speedup,
+			exponents: { min: 0, max: Infinity },
+			selfTested: Promise.resolve(),
+			tryOut: async () => {
+				await this.#sleep(START_MS);
+				if (this.cards[index]!.isBroken) throw new DeviceError("no device");
+			},
 			busyMs: 0,
 			isBroken: false,
 		}));
 
 		this.dispatcher = new Dispatcher({
-			cards: this.cards,
+			devices: this.cards,
 			workers,
 			emit: (name) => {
 				this.events.push(name);
@@ -133,7 +141,7 @@ export class CardMachine implements MachineEngine {
 		return this.dispatcher.testsWanted();
 	}
 
-	#stepsOf(exponent: number, signal: AbortSignal): Steps<Card> {
+	#stepsOf(exponent: number, signal: AbortSignal): Steps {
 		const { clock, random } = this.#world;
 		const { testMs } = this.#options;
 		const test = this.#tests.get(exponent)!;
@@ -151,7 +159,7 @@ export class CardMachine implements MachineEngine {
 		return {
 			exponent,
 			signal,
-			state: "new",
+			saves: "none",
 			done: 0,
 			suits: () => true,
 			factor: async (depth, until) => {
@@ -159,11 +167,12 @@ export class CardMachine implements MachineEngine {
 				await this.#compute(this.#factoringMs(depth) * (hasFactor ? random.next() : 1), until);
 				return hasFactor ? { exponent, prime: false, factor: pretendedFactor(exponent), seconds: 0 } : undefined;
 			},
-			runOn: async (card) => {
+			runOn: async (device) => {
+				const card = this.cards.find((each) => each === device)!;
 				await this.#sleep(START_MS);
 				const msPerPercent = 10 * card.secondsPerTest(exponent);
 				for (let percent = 1; percent <= 100; percent++) {
-					if (card.isBroken) throw new GpuError("no device");
+					if (card.isBroken) throw new DeviceError("no device");
 					signal.throwIfAborted();
 					await this.#sleep(msPerPercent);
 					card.busyMs += msPerPercent;
@@ -172,10 +181,6 @@ export class CardMachine implements MachineEngine {
 
 				if (this.findsPrime) result = { ...composite, prime: true, res64: "0000000000000001", isUnconfirmed: true };
 				this.findsPrime = false;
-			},
-			tryOut: async (card) => {
-				await this.#sleep(START_MS);
-				if (card.isBroken) throw new GpuError("no device");
 			},
 			verify: () => this.#compute(CHECK_SHARE * testMs, signal).then(() => result),
 			runOnProcessor: async () => {

@@ -1,13 +1,12 @@
 // The search engine of a node that runs tests on external GIMPS programs such as PRPLL (--program). It adds the user's
 // programs to the pipeline, with a pool of compute processes that checks their results.
-import { once } from "node:events";
 import { statSync } from "node:fs";
 import { sum } from "../../../common/sum.ts";
 import { createEngine } from "../../../engine/create-engine.ts";
-import { type Engine, EngineError, type EngineOptions, GpuError, type TestResult } from "../../../engine/engine.ts";
+import { type Engine, EngineError, type EngineOptions, type TestResult } from "../../../engine/engine.ts";
 import { programExponents, programFolder } from "../../../engine/proof-space.ts";
+import { DiskError, ProgramError } from "../../../pipeline/errors.ts";
 import { createPipeline, type PipelineEngine, type PipelineSettings } from "../../../pipeline/pipeline.ts";
-import { ProgramError } from "../../../pipeline/program-error.ts";
 import type { PipelineOptions } from "../../../pipeline/test-steps.ts";
 import { CommandError } from "../../../platform/shutdown.ts";
 import { DAY_MS } from "../../../search/limits.ts";
@@ -42,10 +41,9 @@ export async function createProgramEngine(
 	const workers = programs.map(
 		(program) => new ProgramWorker(program, { ...options, name: nameOf(program, programs), timeoutMs, processor }),
 	);
-	const engine: Required<PipelineEngine> = await createPipeline(options, emit, workers);
-	const { dispatcher, isForCards } = engine.pipeline;
+	const engine: Required<PipelineEngine> = await createPipeline(options, { emit, programs: workers });
+	const { dispatcher, isForCards, hasReadyCard } = engine.pipeline;
 
-	const selfTests = Promise.withResolvers<void>();
 	let inSelfTest: ProgramWorker[] = [];
 	const folderOf = (exponent: number): TestFolder => new TestFolder(exponent, programFolder(dataDir, exponent));
 	const ableTo = (exponent: number): ProgramWorker[] =>
@@ -60,10 +58,9 @@ export async function createProgramEngine(
 		}
 		if (request.planProof === undefined || !accept(exponent)) return engine.test(exponent, request);
 
-		return engine.test(exponent, request, async (withSignal, reportWaiting) => {
-			if (!withSignal.signal.aborted) await Promise.race([selfTests.promise, once(withSignal.signal, "abort")]);
-			return stepsOnPrograms(folderOf(exponent), withSignal, { programs: ableTo(exponent), reportWaiting, emit });
-		});
+		return engine.test(exponent, request, (withSignal, reportWaiting) =>
+			stepsOnPrograms(folderOf(exponent), withSignal, { programs: ableTo(exponent), reportWaiting, emit }),
+		);
 	}
 
 	async function selfTest(signal: AbortSignal): Promise<void> {
@@ -73,9 +70,9 @@ export async function createProgramEngine(
 				if (!signal.aborted) throw error;
 			});
 			if (signal.aborted) return;
+			worker.onSelfTested();
 		}
 		inSelfTest = [];
-		selfTests.resolve();
 	}
 
 	for (const exponent of await programExponents(dataDir)) await folderOf(exponent).untilUnused();
@@ -84,7 +81,7 @@ export async function createProgramEngine(
 		test,
 		// The search is not told a program's speed, because it predicts from this how long the check of a proof takes.
 		estimateSeconds: (exponent) =>
-			isForCards(exponent) ? engine.estimateSeconds(exponent) : processorSeconds(exponent),
+			hasReadyCard(exponent) ? engine.estimateSeconds(exponent) : processorSeconds(exponent),
 		pipeline: { ...engine.pipeline, processorSeconds },
 		programs: { accept, selfTest },
 		notes: () => [...inSelfTest.map(({ name }) => `${name} is running its self-test.`), ...engine.notes()],
@@ -115,7 +112,7 @@ async function prepare(worker: ProgramWorker, emit: Emit, signal: AbortSignal): 
 		await worker.selfTest(signal).catch((error: unknown) => {
 			if (!(error instanceof EngineError)) throw error;
 			const problem =
-				error instanceof ProgramError || error instanceof GpuError
+				error instanceof ProgramError || error instanceof DiskError
 					? "failed its self-test, so check its driver and arguments"
 					: "produced a proof in its self-test that the node could not check";
 			throw new CommandError(`${path} ${problem}: ${error.message}`);
