@@ -2,8 +2,15 @@
 // which mostly runs a test. Short work, such as the check of a proof, comes between two steps of that test: the test
 // saves, queues behind the short work, and then resumes.
 import { cardName } from "../engine/card-choice.ts";
-import { type Engine, EngineError, GpuError, type TestOptions, type TestResult } from "../engine/engine.ts";
-import { CARD_EXPONENTS } from "../engine/limits.ts";
+import {
+	type Engine,
+	EngineError,
+	type EngineOptions,
+	GpuError,
+	type TestOptions,
+	type TestResult,
+} from "../engine/engine.ts";
+import { CARD_EXPONENTS, CARD_KERNELS } from "../engine/limits.ts";
 import type { Device } from "./device.ts";
 import { TYPICAL_CARD_SPEEDUP } from "./estimates.ts";
 import type { Emit } from "./events.ts";
@@ -11,6 +18,22 @@ import type { ChosenCard } from "./known-cards.ts";
 
 /** A trial is this share of a test, which is a few seconds at record size, but at least `min` squarings. */
 const TRIAL = { share: 1e-4, min: 1_000 };
+
+/** Returns callbacks for a card's engine, and a function that tells which kernel the card is using. */
+export function followKernel({ onReady, onLog }: EngineOptions) {
+	let kernel = "";
+	const callbacks: Pick<EngineOptions, "onReady" | "onLog"> = {
+		onReady(report) {
+			kernel = report.kernels[0]!;
+			onReady?.(report);
+		},
+		onLog(line, kind) {
+			if (kind === "other-format") kernel = Object.values(CARD_KERNELS).find((other) => other !== kernel)!;
+			onLog?.(line, kind);
+		},
+	};
+	return { callbacks, kernel: (): string => kernel };
+}
 
 export class BuiltInCard implements Device {
 	readonly name: string;
@@ -22,17 +45,19 @@ export class BuiltInCard implements Device {
 	msPerIteration: number | undefined;
 	/** How many requests for short work are running or queued. */
 	interruptions = 0;
+	readonly #kernel: () => string;
 	readonly #emit: Emit;
 	#yielding = new AbortController();
 	/** The latest trial for each power of two, unless it has failed. */
 	readonly #trials = new Map<number, Promise<void>>();
 
-	constructor(card: ChosenCard, engine: Engine, emit: Emit) {
+	constructor(card: ChosenCard, { engine, kernel }: { engine: Engine; kernel: () => string }, emit: Emit) {
 		this.name = cardName(card);
 		this.exponents = { min: CARD_EXPONENTS.min, max: card.maxExponent };
 		this.absence = card.absence;
 		this.card = card;
 		this.engine = engine;
+		this.#kernel = kernel;
 		this.#emit = emit;
 	}
 
@@ -82,7 +107,12 @@ export class BuiltInCard implements Device {
 		await this.interrupt({}, (engine) => engine.test(exponent, { kind: "PRP", iterations }));
 
 		this.msPerIteration = Number(((1_000 * this.engine.estimateSeconds(exponent)) / exponent).toPrecision(3));
-		this.#emit("card-ready", { program: this.name, exponent, ms_per_iteration: this.msPerIteration });
+		this.#emit("card-ready", {
+			program: this.name,
+			kernel: this.#kernel(),
+			exponent,
+			ms_per_iteration: this.msPerIteration,
+		});
 	}
 
 	/** Adds the card's name to the reports of progress, and takes its speed from them. */

@@ -8,7 +8,12 @@ type Problem = { readonly program: string; readonly reason: string };
 /** The fields of each event, by its name. */
 export interface PipelineEvents {
 	/** A built-in card has passed its self-test for exponents of this size. */
-	readonly "card-ready": { readonly program: string; readonly exponent: number; readonly ms_per_iteration: number };
+	readonly "card-ready": {
+		readonly program: string;
+		readonly kernel: string;
+		readonly exponent: number;
+		readonly ms_per_iteration: number;
+	};
 	readonly "program-paused": Problem & { readonly failures: number; readonly seconds_paused: number };
 	readonly "search-failed": { readonly err: Error };
 	readonly "processor-behind": Problem & { readonly hint: string };

@@ -8,7 +8,7 @@ import type { Engine, EngineOptions, TestResult, WorkOptions } from "../engine/e
 import { EngineError, type FactorOptions, type FactorResult, type FactorSearch, GpuError } from "../engine/engine.ts";
 import { readHeader } from "../engine/proof-header.ts";
 import { NORMAL_PRIORITY } from "../platform/priority.ts";
-import { BuiltInCard } from "./built-in-card.ts";
+import { BuiltInCard, followKernel } from "./built-in-card.ts";
 import { type Device, type DeviceReport, isInRange, type TrackedDevice } from "./device.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { type Capacity, factoringDepth, secondsForAll, secondsToGo, type Work } from "./estimates.ts";
@@ -70,7 +70,9 @@ export async function createPipeline(
 	const cards: BuiltInCard[] = [];
 	for (const card of chosen) {
 		const device = { gpu: exactChoice(card), ...(!isNiceForCards && { nice: NORMAL_PRIORITY }) };
-		cards.push(new BuiltInCard(card, await startEngine({ ...options, ...device, workers: 1 }), emit));
+		const { callbacks, kernel } = followKernel(options);
+		const engine = await startEngine({ ...options, ...device, ...callbacks, workers: 1 });
+		cards.push(new BuiltInCard(card, { engine, kernel }, emit));
 	}
 
 	const engines = [own, factoring, ...cards.map(({ engine }) => engine)];

@@ -120,7 +120,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 			[`P-1 ${FACTORED}`]: { factors: [FACTOR] },
 		});
 		expect(Object.keys(onCard.claims)).toHaveLength(5);
-		expect(onCard.stderr).toMatch(/^card 0 .* ms per squaring/m);
+		expect(onCard.stderr).toMatch(/^card 0 .* ms per squaring .* with opencl-doubles$/m);
 		expect(onCard.stderr).toMatch(/M9697 runs on the processor/);
 		expect(onCard.stderr).not.toContain("paused");
 	});
@@ -227,7 +227,9 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		};
 
 		await run(`invite club.txt --from 90000 --to 99000 --peers 127.0.0.1:${port + 1}`).ended;
-		expect(await statusWith(`join club.txt --port ${port} --gpu 0 --workers 0`)).toMatch(/^Devices +card 0 /m);
+		expect(await statusWith(`join club.txt --port ${port} --gpu 0 --kernel opencl-fixed --workers 0`)).toMatch(
+			/^Devices +card 0 /m,
+		);
 		expect(await statusWith("join --no-gpu")).not.toMatch(/Devices|is not searching/);
 		expect(await statusWith("join --workers 0 --no-gpu")).toContain("is not searching");
 		expect(await statusWith("join --no-gpu")).toContain("is not searching");

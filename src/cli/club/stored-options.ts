@@ -7,6 +7,7 @@ import { fieldsOf } from "../../common/loose-json.ts";
 import { hasOtherOwner } from "../../control/host-folder.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
 import { findNodes } from "../../control/occupants.ts";
+import { isCardKernel } from "../../engine/limits.ts";
 import { NODE_OPTIONS, type NodeConfig } from "../../options/options.ts";
 import { environmentName, gatherOptions, UsageError } from "../../options/reading.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -65,6 +66,8 @@ export function readStoredOptions(config: NodeConfig, typed: CommandLine): Store
 	const replaced = [...Object.keys(typed), ...excludedBy((name) => config.given.has(name))];
 	if (typed["file"] !== undefined) replaced.push(ONE_RUN_OPTION);
 	if (losesLastDevice(stored, replaced, config) && String(stored["workers"]) === "0") replaced.push("workers");
+	const losesCards = replaced.includes("gpu") && config.gpu.length === 0;
+	if (losesCards && isCardKernel(String(stored["kernel"]))) replaced.push("kernel");
 
 	const isKept = ([name]: [string, unknown]): boolean => STORED_OPTIONS.includes(name) && !replaced.includes(name);
 	const kept = withPathsMoved(Object.fromEntries(Object.entries(stored).filter(isKept)), homeOf(config), process.cwd());

@@ -16,8 +16,14 @@ export interface WorkCards {
 }
 
 /** Rejects with GpuError if a choice has never matched a card. */
-export async function chooseCards({ gpu, dir, workers, given }: Config<typeof WORK_OPTIONS>): Promise<WorkCards> {
-	const { cards, remember } = await findCards(gpu, { dataDir: join(dir, DATA_DIR) });
+export async function chooseCards({
+	gpu,
+	kernel,
+	dir,
+	workers,
+	given,
+}: Config<typeof WORK_OPTIONS>): Promise<WorkCards> {
+	const { cards, remember } = await findCards(gpu, { kernel, dataDir: join(dir, DATA_DIR) });
 	if (cards.length === 0) return { lines: workers };
 
 	const settings = { cards, isNiceForCards: given.has("nice"), factorers: workers + cards.length };
@@ -34,7 +40,8 @@ function sentenceOf(...[name, facts]: Parameters<Emit>): string {
 	if (name === "search-failed") return facts.err.message;
 
 	const card = facts.program;
-	if (name === "card-ready") return `${card} needs ${facts.ms_per_iteration} ms per squaring near M${facts.exponent}`;
+	if (name === "card-ready")
+		return `${card} needs ${facts.ms_per_iteration} ms per squaring near M${facts.exponent}, with ${facts.kernel}`;
 	if (name === "program-paused") return `paused ${card} for ${facts.seconds_paused} s: ${facts.reason}`;
 	return `the processor cannot keep up with ${card}: ${facts.reason}; ${facts.hint}`;
 }

@@ -17,6 +17,7 @@ export const WORK_OPTIONS = {
 			read: workerCount(0),
 		},
 		gpu: GPU_LIST_OPTION,
+		kernel: SHARED_OPTIONS.kernel,
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,

@@ -3,6 +3,7 @@
 // uploads results. Ctrl-C saves the work, and the same command resumes it.
 import { join, resolve } from "node:path";
 import { scaleTiming } from "../../common/scale-timing.ts";
+import { checkKernel } from "../../options/kernel.ts";
 import { type Config, UsageError } from "../../options/reading.ts";
 import { Alerts } from "../../control/alerts.ts";
 import { refuse, say, serveChannel } from "../../control/channel.ts";
@@ -76,6 +77,7 @@ export const workCommand = defineCommand(WORK_OPTIONS, {
 
 		const hasCards = given.gpu.length > 0;
 		if (given.workers === 0 && !hasCards) throw new UsageError("--workers 0 needs --gpu: pass both, or neither");
+		checkKernel(given.kernel, hasCards);
 
 		if (argv.service && given["give-back"] !== null) {
 			throw new UsageError("--give-back is a one-time action and cannot be combined with --service");
@@ -100,8 +102,8 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const { lines, createEngine } = await chooseCards(config);
 	const progress = workProgress({ workers: lines, stream: process.stderr });
 	const credit = creditFor(config, progress.log);
-	const { workers, threads, nice, throttle, memory } = config;
-	const settings = { workers, threads, nice, throttle, ...(memory === null ? {} : { memoryMib: memory }) };
+	const { workers, threads, nice, throttle, kernel, memory } = config;
+	const settings = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 	const problems: Problems = { unsaved: undefined, failures: new Map() };
 	const onLog: OnWarning = (line, kind) => {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;

@@ -13,7 +13,7 @@ import { parseArgs } from "node:util";
 import { gpuChoice } from "../../../src/common/gpu-choice.ts";
 import { cardName, chooseCard } from "../../../src/engine/card-choice.ts";
 import { exercise } from "../../../src/engine/gpu/card-squarers.ts";
-import { listDevices } from "../../../src/engine/gpu/devices.ts";
+import { type DeviceInfo, listDevices } from "../../../src/engine/gpu/devices.ts";
 import { GpuSquarer } from "../../../src/engine/gpu/gpu-squarer.ts";
 import { Device } from "../../../src/engine/gpu/opencl.ts";
 import { type Shape, wordsOf } from "../../../src/engine/gpu/shape.ts";
@@ -33,7 +33,16 @@ const { values: options } = parseArgs({
 		jobs: { type: "string", default: String(availableParallelism()) },
 	},
 });
-const info = chooseCard(listDevices(), gpuChoice(options.gpu));
+const info = findCard();
+
+function findCard(): DeviceInfo {
+	try {
+		return chooseCard(listDevices(), gpuChoice(options.gpu));
+	} catch (error) {
+		console.error((error as Error).message);
+		return process.exit(2);
+	}
+}
 
 interface Outcome {
 	readonly exponent: number;
