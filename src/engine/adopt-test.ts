@@ -21,6 +21,7 @@ import { decodeSave } from "./saves/save-file.ts";
 import type { Save } from "./saves/save.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { hasSave, saveName, SaveStore, testsFolder, maxSaveBytes } from "./saves/saves.ts";
+import { exponentsAmong } from "./work-file.ts";
 
 interface AdoptionRequest {
 	readonly exponent: number;
@@ -64,9 +65,8 @@ export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: 
 /** Like savedShares(), but includes tests that lost their saves and can resume from their last stored residue. */
 export async function adoptableShares(dataDir: string): Promise<Map<number, number>> {
 	const shares = await savedShares(dataDir);
-	for (const name of await namesIn(testsFolder(dataDir))) {
-		const exponent = Number(/^M(\d+)-prp-residues$/.exec(name)?.[1]);
-		if (Number.isNaN(exponent) || shares.has(exponent)) continue;
+	for (const exponent of exponentsAmong(await namesIn(testsFolder(dataDir)), "residues")) {
+		if (shares.has(exponent)) continue;
 		shares.set(exponent, lastStoredIteration(residueFolder(dataDir, exponent)) / exponent);
 	}
 	return shares;

@@ -1,8 +1,6 @@
 // Reads the header and the hash of a proof file without verifying the proof.
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { pipeline } from "node:stream/promises";
 import { open } from "../platform/retrying-files.ts";
 
 /**
@@ -35,8 +33,14 @@ export async function readBytes(path: string, offset: number, maxLength: number)
 	return buffer.subarray(0, bytesRead);
 }
 
+/** Reads the file in steps of a few milliseconds, into one buffer, which spares the garbage collector. */
 export async function hashFile(path: string): Promise<string> {
+	await using file = await open(path, "r");
+	const buffer = Buffer.allocUnsafe(Math.min((await file.stat()).size + 1, 2 ** 20));
 	const hash = createHash("sha256");
-	await pipeline(createReadStream(path, { highWaterMark: 2 ** 20 }), hash);
-	return hash.digest("base64url");
+	for (;;) {
+		const { bytesRead } = await file.read(buffer);
+		if (bytesRead === 0) return hash.digest("base64url");
+		hash.update(buffer.subarray(0, bytesRead));
+	}
 }

@@ -2,6 +2,7 @@
 // writes the files.
 import { readdirSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
+import { workFileAt } from "./work-file.ts";
 
 /** The highest iteration whose residue is in the folder, or 0. */
 export function lastStoredIteration(folder: string): number {
@@ -17,8 +18,8 @@ export function allowedPower(folder: string, exponent: number, iteration: number
 }
 
 function storedIterations(folder: string): number[] {
-	const names = attempt(() => readdirSync(folder), []).filter((name) => name.endsWith(".residue"));
-	return names.map((name) => Number.parseInt(name, 10) || 0);
+	const files = attempt(() => readdirSync(folder), []).map(workFileAt);
+	return files.flatMap((file) => (file.kind === "residue" ? file.iteration : []));
 }
 
 /**

@@ -25,6 +25,7 @@ import { allowedPower, lastStoredIteration } from "./proof-points.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
+import { exponentsAmong } from "./work-file.ts";
 
 /** The share of the disk space that proofs may reserve. The rest is left to other programs. */
 const MAX_SHARE_OF_SPACE = 0.9;
@@ -130,7 +131,7 @@ function storedPower(dataDir: string, exponent: number, wanted: number): number 
  */
 function claimSpace({ dataDir, exponent, workers }: ProofSpaceRequest, power: number, freeBytes: number): boolean {
 	const names = attempt(() => readdirSync(testsFolder(dataDir)), []);
-	const others = names.flatMap((name) => /^M(\d+)-prp-residues$/.exec(name)?.[1] ?? []).map(Number);
+	const others = exponentsAmong(names, "residues");
 	const toCome = (other: number): number => {
 		const written = readdirSync(residueFolder(dataDir, other)).length * Math.ceil(other / 8);
 		return Math.max(0, bytesOfTest(other, storedPower(dataDir, other, defaultPower(other)) || power) - written);
@@ -237,8 +238,7 @@ export function programFolder(dataDir: string, exponent: number): string {
 
 /** The exponents that have a programFolder(). */
 export async function programExponents(dataDir: string): Promise<number[]> {
-	const names = await namesIn(testsFolder(dataDir));
-	return names.flatMap((name) => /^M(\d+)-program$/.exec(name)?.[1] ?? []).map(Number);
+	return exponentsAmong(await namesIn(testsFolder(dataDir)), "program");
 }
 
 /** The folders with stored residues, including those of external programs. */

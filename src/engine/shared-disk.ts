@@ -11,6 +11,7 @@ import { readTextSync } from "../platform/locked-files.ts";
 import { slurmJob } from "../platform/slurm.ts";
 import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
+import { exponentsAmong } from "./work-file.ts";
 
 const PLANS_FILE = "disk-plans.json";
 /** How long disk space is set aside for a new job that has no reservation yet, or for a test that has no save yet. */
@@ -45,9 +46,8 @@ export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 		}
 
 		planned++;
-		const saves = await namesIn(testsFolder(other));
-		const isUnfinished = ({ exponent }: Plan): boolean =>
-			isRecent(file.mtimeMs) || saves.some((name) => name.startsWith(`M${exponent}-`));
+		const begun = exponentsAmong(await namesIn(testsFolder(other)));
+		const isUnfinished = ({ exponent }: Plan): boolean => isRecent(file.mtimeMs) || begun.includes(exponent);
 		for (const plan of readPlans(other).filter(isUnfinished)) plans.push({ ...plan, dataDir: other });
 	}
 

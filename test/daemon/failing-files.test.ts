@@ -56,10 +56,10 @@ it("a piece that this node could not write is not taken for a wrong file of its 
 
 	// ENOENT stands in for ENOSPC.
 	renameSync(folder, away);
-	proofs.storePiece(hash, 3, Buffer.from("bbb").toString("base64url"));
+	proofs.downloads.storePiece(hash, 3, Buffer.from("bbb").toString("base64url"));
 	await failure.promise;
 	renameSync(away, folder);
-	proofs.check(9_689, hash);
+	proofs.verifier.check(9_689, hash);
 	expect(await verdict.promise).toMatchObject({ verdict: { type: "failed" } });
 });
 

@@ -11,6 +11,7 @@ import { isRefused, REPORTED_FILE } from "../../gimps/reported.ts";
 import { exponentOf, identityOfRecord } from "../../gimps/result-identity.ts";
 import { uploadState } from "../../gimps/upload-state.ts";
 import { report as log } from "../../platform/messages.ts";
+import { claimsPrime } from "../../search/record.ts";
 import type { Credit } from "../work/credit.ts";
 import { type HuntResults, readHuntResults } from "./hunt-results.ts";
 import { computerOf, MembersExport } from "./members-export.ts";
@@ -155,9 +156,9 @@ function adoptOldAnswers({ target, keeper }: Run): void {
 }
 
 /** Brings what earlier exports have written about these results up to date. */
-async function reviewFolder(identities: readonly string[], { target, keeper, config }: Run): Promise<void> {
+async function reviewFolder(identities: readonly string[], { target, keeper }: Run): Promise<void> {
 	await target.correctUser(identities.filter((each) => !keeper.reported.of(each).isAccepted));
-	if (config.primenet) await target.removeDamagedProofs(identities);
+	await target.removeDamagedProofs(identities);
 }
 
 /** The results that the server lacks, or whose proofs it lacks. */
@@ -166,7 +167,8 @@ function dueOf(results: readonly StoredResult[], { target, keeper }: Run): Store
 		const standing = keeper.reported.of(identityOfRecord(record));
 		if (!standing.isAccepted) return true;
 		if (proof === undefined || standing.hasProof) return false;
-		return (standing.namesProof && !isRefused(standing)) || isHere(proof);
+		// The accepted line of a prime may be that of a member who has only confirmed it.
+		return ((standing.namesProof || claimsPrime(record)) && !isRefused(standing)) || isHere(proof);
 	};
 	// Another member's word, or that of 2.0.0, only excuses a proof that is gone. About any other, the server is asked.
 	const isExcused = (result: StoredResult): boolean =>

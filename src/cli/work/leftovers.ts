@@ -4,6 +4,7 @@ import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { DATA_DIR } from "../../control/work-files.ts";
+import { workFileAt } from "../../engine/work-file.ts";
 
 export interface Leftover {
 	readonly exponent: number;
@@ -15,7 +16,7 @@ export interface Leftover {
 export function findLeftovers(folder: string, isNeeded: (exponent: number) => boolean): Leftover[] {
 	const tests = join(folder, DATA_DIR, "tests");
 	const names = attempt(() => readdirSync(tests), []).toSorted();
-	return [...Map.groupBy(names, (name) => Number(/^M(\d+)-/.exec(name)?.[1]))]
+	return [...Map.groupBy(names, (name) => workFileAt(name).exponent)]
 		.filter(([exponent]) => exponent > 0 && !isNeeded(exponent))
 		.map(([exponent, files]) => ({
 			exponent,

@@ -18,6 +18,7 @@ import { ensureFolder, open, rename, rm, rmSync, writeFile } from "../../platfor
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 import { allowedPower, proofPoints } from "../proof-points.ts";
 import { upgradeResidues } from "../saves/upgrade.ts";
+import { workFileAt } from "../work-file.ts";
 
 /** How many residues may be held in memory while they cannot be written to disk. Each takes up to 50 MB. */
 const MAX_PENDING = 8;
@@ -189,7 +190,8 @@ export class ResidueStore {
 		}
 
 		for (const name of attempt(() => readdirSync(folder), [])) {
-			const isNeedless = name.endsWith(".residue") && !needed.has(Number.parseInt(name, 10));
+			const file = workFileAt(name);
+			const isNeedless = file.kind === "residue" && !needed.has(file.iteration);
 			if (isNeedless) recordDiscard(join(folder, name));
 			if (isNeedless || writerPidOf(name) !== undefined) attempt(() => rmSync(join(folder, name)), undefined);
 		}

@@ -8,9 +8,10 @@ import { withChecksum } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { SaveTimer } from "../saves/save-timer.ts";
-import { type SaveStore, saveStoreFor, testsFolder, VERIFICATION_PREFIX } from "../saves/saves.ts";
+import { type SaveStore, saveStoreFor, testsFolder } from "../saves/saves.ts";
 import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts";
 import type { Squarer } from "../squaring/squarer.ts";
+import { VERIFICATION_PREFIX } from "../work-file.ts";
 
 export interface SaveContext extends StageContext {
 	/** The data folder for the verification's checkpoints. Without it, none are written. */

@@ -4,9 +4,7 @@ import { join } from "node:path";
 import { isMissingFile } from "../../platform/file-error.ts";
 import { open } from "../../platform/retrying-files.ts";
 import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
-
-/** Matches M86243-ll.save, M86243-prp.previous.save and, for P-1 factoring, M86243-p-1-5000.save. */
-const SAVE_NAME = /^M(?<exponent>\d+)-(?<work>ll|prp|p-1-\d+)(?:\.previous)?\.save$/;
+import { workFileAt } from "../work-file.ts";
 
 /**
  * The exponents with a save of a whole test or of P-1, each with the completed share of the test. An exponent occurs
@@ -15,12 +13,12 @@ const SAVE_NAME = /^M(?<exponent>\d+)-(?<work>ll|prp|p-1-\d+)(?:\.previous)?\.sa
 export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
 	const tests = [];
 	for (const name of await namesIn(folder)) {
-		const { exponent, work } = SAVE_NAME.exec(name)?.groups ?? {};
-		if (exponent === undefined) continue;
+		const file = workFileAt(name);
+		if (file.kind !== "save" || !/^(ll|prp|p-1-\d+)$/.test(file.run)) continue;
 		// Unreadable saves are skipped here. The engine reports them when it tries to resume.
 		const summary = await readSummary(join(folder, name)).catch(() => undefined);
-		const hasTestBegun = work === "ll" || work === "prp";
-		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: hasTestBegun ? summary.done : 0 });
+		const hasTestBegun = file.run === "ll" || file.run === "prp";
+		if (summary !== undefined) tests.push({ exponent: file.exponent, done: hasTestBegun ? summary.done : 0 });
 	}
 
 	return tests;

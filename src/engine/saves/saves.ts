@@ -11,15 +11,13 @@ import { isDiskFull, isSystemError } from "../../platform/file-error.ts";
 import { rename } from "../../platform/retrying-files.ts";
 import { decodeSave, encodeSave, InvalidSaveError } from "./save-file.ts";
 import type { Save, SequenceState } from "./save.ts";
+import { workFileAt } from "../work-file.ts";
 
 /**
  * The result of a test that took less time than this is not worth a save, unless it is a prime: the test is simply
  * repeated if necessary.
  */
 export const SHORT_TEST_SECONDS = 60;
-
-/** The file name prefix of the saves of proof verifications. */
-export const VERIFICATION_PREFIX = "verify-";
 
 /** Returns a generous size limit for a save, which has a header and up to five residues of exponent / 8 bytes. */
 export function maxSaveBytes(exponent: number): number {
@@ -51,17 +49,17 @@ export function hasSave(dataDir: string | null, exponent: number, kind: TestKind
 /** The bounds of a P-1 that has a save, if there is one. B2 is known only in the second stage. */
 export function savedBounds(dataDir: string | null, exponent: number): { b1: number; b2?: number } | undefined {
 	const names = dataDir === null ? [] : attempt(() => readdirSync(testsFolder(dataDir)), []);
-	// The saves of the two stages have names like M86243-p-1-5000.save and M86243-p-1-5000-150000.save.
-	const numberAfter = (prefix: string): number | undefined => {
-		const pattern = new RegExp(String.raw`^${prefix}(\d+)\.save$`);
-		const match = names.map((name) => pattern.exec(name)).find((each) => each !== null);
-		return match && Number(match[1]);
-	};
+	const runs = names
+		.map(workFileAt)
+		.flatMap((file) => (file.kind === "save" && file.exponent === exponent && !file.isPrevious ? file.run : []));
+	// The runs of the two stages have names like p-1-5000 and p-1-5000-150000.
+	const numberAfter = (prefix: string): number | undefined =>
+		runs.flatMap((run) => (run.startsWith(prefix) ? Number(run.slice(prefix.length)) : [])).find(Number.isInteger);
 
-	const b1 = numberAfter(`M${exponent}-p-1-`);
+	const b1 = numberAfter("p-1-");
 	if (b1 === undefined) return undefined;
 
-	const b2 = numberAfter(`M${exponent}-p-1-${b1}-`);
+	const b2 = numberAfter(`p-1-${b1}-`);
 	return b2 === undefined ? { b1 } : { b1, b2 };
 }
 

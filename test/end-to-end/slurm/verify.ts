@@ -11,7 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
 import { lastStoredIteration } from "../../../src/engine/proof-points.ts";
 import { savedShares } from "../../../src/engine/saved-work.ts";
-import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
+import { VERIFICATION_PREFIX } from "../../../src/engine/work-file.ts";
 import { openFrom } from "../../search/core/scripted-peers.ts";
 import { type LogLine, parseLogLine } from "../../helpers/daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";

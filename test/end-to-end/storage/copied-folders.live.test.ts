@@ -2,7 +2,8 @@
 import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
-import { SaveStore, testsFolder, VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
+import { SaveStore, testsFolder } from "../../../src/engine/saves/saves.ts";
+import { VERIFICATION_PREFIX } from "../../../src/engine/work-file.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { recordsOf } from "../../../src/search/batch.ts";
 import { DatabaseReader } from "../../../src/storage/reader.ts";

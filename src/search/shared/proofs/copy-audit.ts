@@ -35,7 +35,7 @@ export class CopyAudit {
 
 	/** Queues the new files, and withdraws the receipts for those that have vanished. */
 	onStored(now: number, { hashes, needed = new Map() }: StoredProofs): void {
-		const { collector, fetcher, knowledge, options, uploads } = this.#dependencies;
+		const { knowledge, options, uploads } = this.#dependencies;
 		if (options.isPrivate !== true) return;
 
 		const before = this.#needed;
@@ -46,10 +46,17 @@ export class CopyAudit {
 		}
 
 		for (const [hash, exponent] of before) {
-			if (hashes.has(hash) || uploads.has(exponent) || !knowledge.needsResidue(exponent)) continue;
-			fetcher.sender.tell(now, { hash, at: 0, bytes: "", copy: "none" });
-			collector.onLost(now, hash);
+			if (!hashes.has(hash) && !uploads.has(exponent) && knowledge.needsResidue(exponent)) this.onLost(now, hash);
 		}
+	}
+
+	/** Withdraws the receipts for a file, and has it fetched again. */
+	onLost(now: number, hash: string): void {
+		const { collector, fetcher, options } = this.#dependencies;
+		if (options.isPrivate !== true) return;
+
+		fetcher.sender.tell(now, { hash, at: 0, bytes: "", copy: "none" });
+		collector.onLost(now, hash);
 	}
 
 	onTick(now: number): void {
@@ -63,12 +70,18 @@ export class CopyAudit {
 			for (const [hash, dueAt] of [...unnamed].slice(0, NAMES_PER_TICK)) {
 				if (now < dueAt) break;
 
-				const statement = { hash, at: 0, bytes: "", copy: "kept" } as const;
-				if (this.#needed.has(hash) && !fetcher.sender.send(now, partner, statement)) break;
-
 				unnamed.delete(hash);
+				fetcher.afterRecheck(now, hash, (later) => this.#name(later, hash, partner));
 			}
 		}
+	}
+
+	#name(now: number, hash: string, partner: Partner): void {
+		const { activity, fetcher, journals } = this.#dependencies;
+		if (!this.#needed.has(hash) || journals.partners.get(partner.link) === undefined) return;
+
+		const isSent = !activity.isLeaving && fetcher.sender.send(now, partner, { hash, at: 0, bytes: "", copy: "kept" });
+		if (!isSent) this.#unnamed.get(partner.link)?.set(hash, now);
 	}
 
 	/** Handles a partner's statement that it has "kept" a file, or has "none". */
