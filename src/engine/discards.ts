@@ -11,8 +11,8 @@ const FILE = "discarded.txt";
 const PREVIOUS_FILE = "discarded.previous.txt";
 /** At this size the file replaces the previous one. So the last 7,000 deletions or more are known. */
 const MAX_BYTES = 512 * 1_024;
-/** Splits the path of a test's file or of a proof into the node's folder and the rest. */
-const WORK_FILE = /^(.*[\\/])?((?:tests[\\/]M\d|proofs[\\/]).*)$/;
+/** Splits the path of a test's file, a proof or the password into the node's folder and the rest. */
+const WORK_FILE = /^(.*[\\/])?((?:tests[\\/]M\d|proofs[\\/]).*|http-password\.txt)$/;
 
 interface DiscardOptions {
 	/** True at the end of a short test. It gets no row, because such tests are many, and its result says enough. */

@@ -10,11 +10,9 @@ import { VERSION } from "../platform/version.ts";
 import type { DecodedBatch } from "../search/batch.ts";
 import { NAME_EXPONENT, summarize } from "../search/journal-summaries.ts";
 import { provenanceIn } from "../search/provenance.ts";
-import { readPublicKey } from "../storage/identity.ts";
+import { readPublicKey, VERSIONS_FILE } from "../storage/identity.ts";
 import { DatabaseReader } from "../storage/reader.ts";
 
-/** Each line says from when on a key has run which version: Unix seconds, the key, and the version. */
-const VERSIONS_FILE = "versions.txt";
 const NAMES_AND_STATUSES = { from: NAME_EXPONENT, to: NAME_EXPONENT };
 
 type Reader = Pick<DatabaseReader, "batches">;
@@ -61,6 +59,12 @@ export function noteVersion(folder: string, key: string): void {
 	attempt(() => appendFileSync(join(folder, VERSIONS_FILE), line), undefined);
 }
 
+/** The keys with which the folder's node has run, even if their files are lost. */
+export function notedKeys(folder: string): string[] {
+	return readVersions(folder).map(({ key }) => key);
+}
+
+/** Each line says from when on a key has run which version: Unix seconds, the key, and the version. */
 function readVersions(folder: string): { key: string; time: number; version: string }[] {
 	const lines = attempt(() => readTextSync(join(folder, VERSIONS_FILE)), "").matchAll(/^(\d+) (\S+) (\S+)$/gm);
 	return Array.from(lines, ([, time, key, version]) => ({ key: key!, time: Number(time), version: version! }));

@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readFileSync } from "../platform/retrying-files.ts";
 
-/** The public keys that the node has retired, oldest first. Unreadable files are skipped. */
-export function readFormerPublicKeys(folder: string): string[] {
-	return publicKeysIn(folder, namesByAge(folder));
+/** The public keys that the node has retired, for any reason or this one, oldest first. Skips unreadable files. */
+export function readFormerPublicKeys(folder: string, reason = ""): string[] {
+	const names = namesByAge(folder).filter((name) => name.startsWith(`identity.pem.${reason}`));
+	return publicKeysIn(folder, names);
 }
 
 /**
@@ -16,7 +17,7 @@ export function readFormerPublicKeys(folder: string): string[] {
  * produced that result: a new key republishes the results of a key whose journal has forked.
  */
 export function readKeysSinceLastMistake(folder: string): string[] {
-	const names = namesByAge(folder).filter((name) => /\.(copied|forked|given-up|mistaken)-/.test(name));
+	const names = namesByAge(folder).filter((name) => /\.(copied|forked|given-up|mistaken|replaced)-/.test(name));
 	const lastMistake = names.findLastIndex((name) => name.includes(".mistaken-"));
 	return publicKeysIn(folder, names.slice(lastMistake + 1));
 }
@@ -29,8 +30,10 @@ function namesByAge(folder: string): string[] {
 }
 
 function publicKeysIn(folder: string, names: readonly string[]): string[] {
-	return names.flatMap(
-		(name) =>
-			attempt(() => createPublicKey(readFileSync(join(folder, name))).export({ format: "jwk" }).x, undefined) ?? [],
-	);
+	return names.flatMap((name) => publicKeyIn(join(folder, name)) ?? []);
+}
+
+/** Undefined if the key's file is missing or damaged. */
+export function publicKeyIn(file: string): string | undefined {
+	return attempt(() => createPublicKey(readFileSync(file)).export({ format: "jwk" }).x, undefined);
 }

@@ -2,7 +2,7 @@
 // stored in the data folder. A key file that cannot be read is an error, and is never replaced. Only a retired key (see
 // Retired) is moved aside for a new one.
 import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
-import { chmodSync, lstatSync, statSync } from "node:fs";
+import { chmodSync, existsSync, lstatSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { makeFolder } from "./data-folder.ts";
@@ -14,6 +14,9 @@ import { readFileSync, renameSync } from "../platform/retrying-files.ts";
 /** The key file's permissions: only the owner may read it, as with SSH private keys. */
 const KEY_FILE_MODE = 0o600;
 const GROUP_AND_OTHERS_BITS = 0o077;
+/** Lists the keys and versions with which a node has run, so only a folder that has had a key has this file. */
+export const VERSIONS_FILE = "versions.txt";
+const LOST_KEY_REMEDY = "to get the old one back, stop the node, and restore its backup";
 
 export interface Identity {
 	/** The public key, as 43 characters of base64url. */
@@ -70,6 +73,9 @@ export function openIdentity({ folder, whyRetired = () => null, onReport }: Iden
 
 	const path = identityPath(folder);
 	try {
+		const isLost = !hasIdentity(folder) && existsSync(join(folder, VERSIONS_FILE));
+		if (isLost) onReport(`this node's key ${path} is missing, so it continues with a new one: ${LOST_KEY_REMEDY}`);
+
 		if (hasIdentity(folder)) restrictPermissions(path, onReport);
 		else generateKey(path);
 
@@ -89,14 +95,20 @@ export function replaceKey(folder: string, reason: Retired, onReport: IdentityOp
 	const path = identityPath(folder);
 	const explanation = RETIREMENT_MESSAGES[reason](readPublicKey(folder));
 
-	const movedTo = `${path}.${reason}-${new Date().toISOString().replaceAll(":", "")}`;
 	try {
-		renameSync(path, movedTo);
+		const movedTo = retireKey(folder, reason);
 		onReport(`${explanation}: it was moved to ${movedTo}, and this node continues with a new one`);
 		generateKey(path);
 	} catch (error) {
 		throw toKeyError(path, error);
 	}
+}
+
+/** Moves the key aside, and returns its new path. "replaced": the key stood in for a lost one, which is back. */
+export function retireKey(folder: string, reason: Retired | "replaced"): string {
+	const movedTo = `${identityPath(folder)}.${reason}-${new Date().toISOString().replaceAll(":", "")}`;
+	renameSync(identityPath(folder), movedTo);
+	return movedTo;
 }
 
 /** Reads the node's public key, without ever generating one. Throws StorageError. */

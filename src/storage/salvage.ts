@@ -9,7 +9,8 @@ import { dividesMersenne } from "../search/exponents.ts";
 import { readSmallTables, type Row } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { isSqliteError, openSqlite, query, rowByRow } from "./sqlite.ts";
-import { checksum, type Store, toBatch, toRow } from "./store.ts";
+import { checksum, type RowChange, type Store, toBatch, toRow } from "./store.ts";
+import type { StoredState } from "./types.ts";
 
 /** The last batch of a journal. */
 export interface Head {
@@ -18,6 +19,8 @@ export interface Head {
 }
 
 const EMPTY_JOURNAL: Head = { seq: 0, hash: "" };
+/** Each write to a backup waits for its disk. */
+const BATCHES_PER_WRITE = 256;
 
 /**
  * Copies the intact data of a damaged database into `target`. Returns the number of batches copied, and whether the
@@ -33,7 +36,7 @@ export function salvage(
 
 	using database = openDamaged(damagedPath);
 	const areNotesIntact = readUntilDamage(database, "notes").isIntact;
-	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
+	const { lease, lostKey, ...values } = readValues(damagedPath);
 	// write() does not accept null for the lease (the reserved exponents), so a missing one is omitted.
 	target.write([{ ...values, ...(lease !== null && { lease }), durable: false, batches: [] }]);
 
@@ -53,11 +56,17 @@ export function salvage(
 
 /**
  * Copies the intact batches that continue the journals of `target`, and returns their number. `heads` has the end of
- * each of these journals by key, and is kept up to date.
+ * each of these journals by key, and is kept up to date. `onSkipped` gets the other intact batches.
  */
-export function copyBatches(path: string, target: Store, heads: Map<string, Head>): number {
+export function copyBatches(
+	path: string,
+	target: Store,
+	heads: Map<string, Head>,
+	onSkipped?: (batch: Batch) => void,
+): number {
 	using database = openDamaged(path);
 	const areNotesIntact = readUntilDamage(database, "notes").isIntact;
+	const changes: RowChange[] = [];
 	let batchCount = 0;
 	for (const row of readableBatchRows(database)) {
 		const [_id, _journal, _seq, _low, _high, sum, sig = "", text = ""] = row.map(String);
@@ -65,7 +74,10 @@ export function copyBatches(path: string, target: Store, heads: Map<string, Head
 
 		const batch = toBatch({ text, sig });
 		const head = heads.get(batch.key) ?? EMPTY_JOURNAL;
-		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
+		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) {
+			onSkipped?.(batch);
+			continue;
+		}
 
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
@@ -73,11 +85,27 @@ export function copyBatches(path: string, target: Store, heads: Map<string, Head
 		// The table "notes" lists the nodes that published false factors, so stored factors normally need no new check. If
 		// that table is damaged, verify the factors again to identify those nodes.
 		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
-		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
-		batchCount++;
+		changes.push({ durable: false, batches: [toRow({ batch, hash })], ...rejection });
+		if (++batchCount % BATCHES_PER_WRITE === 0) target.write(changes.splice(0));
 	}
 
+	target.write(changes);
 	return batchCount;
+}
+
+/** The ends of a database's journals, for copyBatches(). No batch continues one that was discarded, or has forked. */
+export function headsOf(database: DatabaseSync, { journals, forks, standing }: StoredState): Map<string, Head> {
+	const discarded = readUntilDamage(database, "discarded").rows.map(([key]) => String(key));
+	const closed = [...discarded.filter((key) => !standing.known.includes(key)), ...forks.map(({ key }) => key)];
+	const heads = new Map<string, Head>(journals.map((journal) => [journal.key, journal]));
+	for (const key of closed) heads.set(key, { seq: -1, hash: "" });
+	return heads;
+}
+
+/** Reads the small tables as far as they are intact. */
+export function readValues(path: string): Omit<StoredState, "journals"> {
+	using database = openDamaged(path);
+	return readSmallTables((table) => readUntilDamage(database, table).rows);
 }
 
 function openDamaged(path: string): DatabaseSync {

@@ -10,6 +10,7 @@ import { readTextSync } from "../platform/locked-files.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { StorageError } from "./types.ts";
 
+export const PASSWORD_FILE = "http-password.txt";
 const PASSWORD_BYTES = 18;
 
 export interface StoredPassword {
@@ -30,14 +31,29 @@ export function readStoredPassword(folder: string): StoredPassword | undefined {
 	return attempt(() => ({ password: new Password(readTextSync(file)), file }), undefined);
 }
 
-/** Returns the folder's password, which is created if necessary, or undefined if these options need none. */
-export function openStoredPassword(folder: string, access: Access): StoredPassword | undefined {
+/** Whether the file has a password of the form that this module creates. */
+export function isGeneratedPassword(file: string): boolean {
+	return new RegExp(String.raw`^[\w-]{${(PASSWORD_BYTES * 4) / 3}}\n$`).test(readTextSync(file));
+}
+
+/**
+ * Returns the folder's password, which is created if necessary, or undefined if these options need none. `onUnused` is
+ * called before the file is deleted.
+ */
+export function openStoredPassword(
+	folder: string,
+	access: Access,
+	onUnused?: (file: string) => void,
+): StoredPassword | undefined {
 	const given = access["http-password-file"];
 	const stored = readStoredPassword(folder);
 	const file = passwordFileIn(folder);
 	if (access["network-key"] === null || given !== null || access["http-no-password"]) {
 		// The user may have passed this very file.
-		if (stored !== undefined && stored.password.text !== given?.text) rmSync(file, { force: true });
+		if (stored === undefined || stored.password.text === given?.text) return undefined;
+
+		onUnused?.(file);
+		rmSync(file, { force: true });
 		return undefined;
 	}
 	if (stored !== undefined) return stored;
@@ -52,5 +68,5 @@ export function openStoredPassword(folder: string, access: Access): StoredPasswo
 }
 
 function passwordFileIn(folder: string): string {
-	return resolve(folder, "http-password.txt");
+	return resolve(folder, PASSWORD_FILE);
 }

@@ -4,7 +4,7 @@ import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { databasePath, openDatabase } from "../../src/storage/database.ts";
-import { mergeSnapshot, withSnapshot } from "../../src/storage/database-backup.ts";
+import { restoreDatabase } from "../../src/storage/database-backup.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { DatabaseReader } from "../../src/storage/reader.ts";
 import { openSqlite } from "../../src/storage/sqlite.ts";
@@ -33,10 +33,7 @@ it("a node starts after a kill in its first start", () => {
 it.for<[string, (killed: string, backup: string, key: string) => void]>([
 	["a start", (killed) => openDatabase(killed).database.close()],
 	["a command that only reads", (killed) => new DatabaseReader(killed).close()],
-	[
-		"another restore",
-		(killed, backup, key) => withSnapshot(databasePath(backup), killed, (path) => mergeSnapshot(path, killed, key)),
-	],
+	["another restore", (killed, backup, key) => restoreDatabase(backup, killed, { key, ownKeys: [key] })],
 ])("after a kill in a restore, %s finds all results", async ([, act]) => {
 	const [backup, maker] = [temporaryFolder(), new JournalMaker()];
 	const database = await openNodeDatabase({ folder: backup, onReport: expect.unreachable, hasThread: false });

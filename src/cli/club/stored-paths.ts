@@ -5,7 +5,7 @@ import { statSync } from "node:fs";
 import { relative, resolve, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 
-const FILE_OPTIONS = ["config", "network-key", "http-password-file", "respond"];
+export const FILE_OPTIONS = ["config", "network-key", "http-password-file", "respond"];
 export const COMMAND_OPTIONS = ["program", "on-prime", "on-warning"];
 /** The options whose folder is stored. A config file may contain commands. */
 const OPTIONS_WITH_FOLDER = [...COMMAND_OPTIONS, "config"];

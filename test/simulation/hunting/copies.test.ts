@@ -1,0 +1,12 @@
+// Backups and a club keep what they are given, whatever happens to their files. life-with-backups.ts has the rules.
+import { expect, it, onTestFinished } from "vitest";
+import { seedsOf } from "../seeds.ts";
+import { Life } from "./life-with-backups.ts";
+
+it.for(seedsOf(2, 8, 300))("no good copy is destroyed or miscounted (seed %i)", async (seed) => {
+	const life = new Life(seed);
+	onTestFinished(() => life.close());
+
+	const failure = await life.run(seed % 5 !== 1).catch((error: Error) => error.stack);
+	expect(failure, life.log.join("\n")).toBeUndefined();
+});
