@@ -17,7 +17,10 @@ export const WORK_OPTIONS = {
 			read: workerCount(0),
 		},
 		gpu: GPU_LIST_OPTION,
-		kernel: SHARED_OPTIONS.kernel,
+		kernel: {
+			...SHARED_OPTIONS.kernel,
+			help: "squaring kernel, as for run; cards have opencl-doubles and opencl-fixed",
+		},
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,
@@ -26,8 +29,8 @@ export const WORK_OPTIONS = {
 	}),
 	...PROOF_OPTIONS,
 	...optionGroup("Results:", {
-		user: { help: "mersenne.org username to credit with results (up to 20 characters)", read: parseName },
-		computer: { help: "computer name to include in results (up to 20 characters)", read: parseName },
+		user: { help: "mersenne.org username to credit (up to 20 characters)", read: parseName },
+		computer: { help: "computer name for results (up to 20 characters)", read: parseName },
 		"on-prime": {
 			help: "shell command to run when a test finds a Mersenne prime; the exponent is passed in GIMPS_EXPONENT",
 			read: shellCommand,
