@@ -1,6 +1,7 @@
 // Runs the owner's commands --on-prime and --on-warning, for a node and for `gimps-node work`. An alert counts as sent
 // only when its command has succeeded. Until then it is retried, and a restart may repeat it but never loses it.
 import { accessSync, constants } from "node:fs";
+import { backoffDelay } from "../common/backoff.ts";
 import { attempt } from "../common/attempt.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { sanitize } from "../common/printable-name.ts";
@@ -209,7 +210,7 @@ export class Alerts {
 		if (end === SUCCESS) return this.#deliveries.delete(subject);
 
 		delivery.failure = end;
-		delivery.checksToWait = Math.min(RETRY_CHECKS.min * 2 ** delivery.runs++, RETRY_CHECKS.max);
+		delivery.checksToWait = backoffDelay(delivery.runs++, RETRY_CHECKS);
 		this.#options.onFailure(end, typeof subject === "number" ? subject : undefined);
 		return false;
 	}

@@ -5,6 +5,7 @@
 //
 // An assignment is a piece of work that the server has reserved for this machine. A certificate is a short assignment
 // that verifies another user's proof of a primality test.
+import { backoffDelay } from "../common/backoff.ts";
 
 /** One answer of the server, as bin/start-autoprimenet.py reports it. */
 export interface Answer {
@@ -246,7 +247,7 @@ export class Intake {
 
 	#pausedUntil(): number {
 		if (this.#useless < MAX_USELESS) return Number.NEGATIVE_INFINITY;
-		return this.#lastUselessAt + Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** (this.#useless - MAX_USELESS));
+		return this.#lastUselessAt + backoffDelay(this.#useless - MAX_USELESS, PAUSE_MS);
 	}
 }
 

@@ -1,5 +1,6 @@
 // Writes the log lines for peer.ts: the events that the protocol and the search report, one line for each new PRIME,
 // and a summary at growing intervals. Peers can send new PRIMEs at any rate, so those lines are rate-limited.
+import { backoffDelay } from "../common/backoff.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
@@ -65,8 +66,7 @@ const MAX_REMEMBERED_PRIMES = 256;
  * The first interval between summary lines. It then doubles, so they are frequent at startup but total only 1 MB a
  * month.
  */
-const FIRST_SUMMARY_INTERVAL_MS = 15_000;
-const MAX_SUMMARY_INTERVAL_MS = 600_000;
+const SUMMARY_INTERVAL_MS = { min: 15_000, max: 600_000 };
 
 export class GossipLog {
 	readonly #dependencies: Dependencies;
@@ -88,7 +88,7 @@ export class GossipLog {
 	}
 
 	start(): void {
-		this.#summarize(FIRST_SUMMARY_INTERVAL_MS);
+		this.#summarize(0);
 	}
 
 	/** Finds the new PRIMEs among the outputs for one input, before these are performed. */
@@ -172,7 +172,7 @@ export class GossipLog {
 		this.#linesWithheld = 0;
 	}
 
-	#summarize(nextInMs: number): void {
+	#summarize(earlier: number): void {
 		const { log, clock, status } = this.#dependencies;
 		const { largest, peers, assumedPeers } = status();
 		const ids = peers.flatMap(({ id }) => (assumedPeers.includes(id) ? [] : id)).toSorted((a, b) => a - b);
@@ -183,7 +183,7 @@ export class GossipLog {
 			peers: ids.slice(0, MAX_LOGGED_PEERS),
 			...this.#counts,
 		} satisfies GossipEvents["summary"]);
-		clock.after(nextInMs, () => this.#summarize(Math.min(2 * nextInMs, MAX_SUMMARY_INTERVAL_MS)));
+		clock.after(backoffDelay(earlier, SUMMARY_INTERVAL_MS), () => this.#summarize(earlier + 1));
 	}
 }
 

@@ -3,10 +3,11 @@
 // - One that passes its trials and then fails again pauses ever longer, because each return interrupts other work.
 // - A failing test waits, and the device runs other tests.
 // - If the other tests fail as well, or there are none, the device pauses.
+import { backoffDelay } from "../common/backoff.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { DAY_MS } from "../search/limits.ts";
 
-const FIRST_WAIT_MS = 2_000;
+const WAIT_MS = { min: 2_000, max: DAY_MS };
 /** The maximum retry delay for a failing device: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
 const RETRY = { everyMs: 30_000, share: 1 / 100, maxMs: 3_600_000 };
 /** How long a test must run on a device before the device counts as recovered. */
@@ -86,5 +87,5 @@ export function countFailures({ failures }: Wait): string {
 }
 
 function doubled(failures: number): number {
-	return Math.min(DAY_MS, FIRST_WAIT_MS * 2 ** (failures - 1));
+	return backoffDelay(failures - 1, WAIT_MS);
 }

@@ -9,6 +9,7 @@
 //
 // On Windows, Node has no way to write without blocking, so a reader that stalls still holds us up.
 import { fstatSync, writeSync } from "node:fs";
+import { backoffDelay } from "../common/backoff.ts";
 import { attempt } from "../common/attempt.ts";
 import { isSystemError } from "./file-error.ts";
 import { type LossEvents, lineWriter } from "./line-file.ts";
@@ -162,7 +163,7 @@ class WriteQueue {
 	add(bytes: Buffer): void {
 		this.#chunks.push(bytes);
 		this.#bytes += bytes.length;
-		if (this.#timer === undefined) this.#flush(RETRY_DELAY_MS.min);
+		if (this.#timer === undefined) this.#flush(0);
 	}
 
 	onceEmpty(callback: () => void): void {
@@ -174,14 +175,14 @@ class WriteQueue {
 		this.#timer?.unref();
 	}
 
-	#flush(lastDelayMs: number): void {
+	#flush(earlierStalls: number): void {
 		const bytesBefore = this.#bytes;
 		this.#timer = undefined;
 		this.#writeWhatFits();
 		if (this.isEmpty) return this.#onEmpty.splice(0).forEach((callback) => callback());
 
-		const delayMs = this.#bytes < bytesBefore ? RETRY_DELAY_MS.min : Math.min(2 * lastDelayMs, RETRY_DELAY_MS.max);
-		this.#timer = setTimeout(() => this.#flush(delayMs), delayMs);
+		const stalls = this.#bytes < bytesBefore ? 0 : earlierStalls + 1;
+		this.#timer = setTimeout(() => this.#flush(stalls), backoffDelay(stalls, RETRY_DELAY_MS));
 		if (!this.#keepsProcessAlive) this.#timer.unref();
 	}
 

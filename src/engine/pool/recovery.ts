@@ -1,5 +1,6 @@
 // Decides what a pool does after a compute process has died or failed to start. After a crash, new processes use slower
 // but safer code. While the machine cannot run processes, they are started with exponential backoff.
+import { backoffDelay } from "../../common/backoff.ts";
 import { cardName } from "../card-choice.ts";
 import { type Card, EngineError, type EngineOptions, GpuError, NoProcessError } from "../engine.ts";
 import type { ProcessEnd } from "../process/compute-process.ts";
@@ -109,7 +110,7 @@ export class Recovery {
 	}
 
 	#pauseStarts(earlierFailures: number): void {
-		const seconds = Math.min(PAUSE_SECONDS.max, PAUSE_SECONDS.min * 2 ** earlierFailures);
+		const seconds = backoffDelay(earlierFailures, PAUSE_SECONDS);
 		this.pause ??= setTimeout(() => {
 			this.pause = undefined;
 			this.#onPauseEnded();
