@@ -131,20 +131,22 @@ function keepForDevices(plan: Plan): void {
 }
 
 /**
- * The processor continues the least advanced tests before it begins the newest. A confirmation or a finishing test goes
- * before all others, and needs no worker.
+ * A confirmation or a finishing test goes first, and needs no worker. Then come the furthest tests that no device will
+ * take. Of the others, the processor continues the least advanced before it begins the newest.
  */
 function fillProcessor(plan: Plan, testCount: number): void {
 	// A program's trouble with the disk may not be the engine's.
 	const spare = [...plan.queue].filter(({ steps, hold }) => steps.saves !== "program" && hold?.wait === undefined);
 	const ranked = spare.toSorted(byPriority);
-	const urgent = ranked.filter(isUrgent);
+	const hasDevice = (test: TrackedTest): boolean =>
+		plan.devices.some((device) => device.state !== "failing" && test.suits(device));
+	const first = ranked.filter((test) => isUrgent(test) || !hasDevice(test));
 	const others = [PRIORITY.begun, PRIORITY.new].flatMap((priority) =>
-		ranked.filter((test) => test.priority === priority).toReversed(),
+		ranked.filter((test) => test.priority === priority && hasDevice(test)).toReversed(),
 	);
 
 	let count = testCount + plan.otherTests;
-	for (const test of [...urgent, ...others]) {
+	for (const test of [...first, ...others]) {
 		if (count < Math.max(plan.workers, Number(isUrgent(test)))) {
 			plan.moves.push({ type: "start", test, place: "processor" });
 			count++;

@@ -104,7 +104,7 @@ export class BuiltInCard implements Device {
 
 	async #square(exponent: number): Promise<void> {
 		const iterations = Math.max(TRIAL.min, Math.round(TRIAL.share * exponent));
-		await this.interrupt({}, (engine) => engine.test(exponent, { kind: "PRP", iterations }));
+		await this.interrupt({}, (engine) => engine.test(exponent, { kind: "PRP", iterations, isTrial: true }));
 
 		this.msPerIteration = Number(((1_000 * this.engine.estimateSeconds(exponent)) / exponent).toPrecision(3));
 		this.#emit("card-ready", {

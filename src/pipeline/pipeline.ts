@@ -90,6 +90,8 @@ export async function createPipeline(
 	const running = new Map<number, Promise<TestResult>>();
 	/** The exponents that are being factored before their test on a device. */
 	const inFactoring = new Set<number>();
+	/** Tests enter the dispatcher in the order of their requests, although reading a save takes time. */
+	let entering: Promise<unknown> = Promise.resolve();
 	let hasLoggedRange = false;
 
 	const cardsFor = (exponent: number): TrackedDevice<BuiltInCard>[] =>
@@ -195,7 +197,11 @@ export async function createPipeline(
 		// Wait for any earlier, cancelled run of this exponent, because it may still be saving.
 		const result: Promise<TestResult> = Promise.allSettled([running.get(exponent) ?? Promise.resolve()])
 			.then(() => onOneOf(readyCards(exponent), (card) => card.measure(exponent)))
-			.then(() => stepsOfTest(exponent, { ...request, signal }, parts))
+			.then(() => {
+				const steps = entering.then(() => stepsOfTest(exponent, { ...request, signal }, parts));
+				entering = steps.catch(() => {});
+				return steps;
+			})
 			.then((steps) => dispatcher.test(steps))
 			.finally(() => running.get(exponent) === result && running.delete(exponent));
 		running.set(exponent, result);

@@ -192,6 +192,20 @@ it("a confirmation goes before the processor's test while the card is dead, and 
 	expect(machine.engine.pipeline.dispatcher.warnings()).toEqual([]);
 });
 
+it("without the card, the processor finishes the furthest tests before it begins one", async () => {
+	const machine = new FakeMachine([card("dead")]);
+	await machine.start(1);
+	for (const [index, done] of [0.9, 0, 0.5, 0.8].entries()) machine.request(LARGE + index, { done });
+
+	const order = new Set<number | undefined>();
+	for (let step = 0; step < 200; step++) {
+		await pass(1);
+		order.add(placesIn(machine)[1]);
+	}
+
+	expect([...order]).toEqual([0, 3, 2, 1].map((index) => LARGE + index));
+});
+
 it("shows a card from the start, and tries it only for work in its range", async () => {
 	const machine = new FakeMachine([card(), { ...card(), maxExponent: 39e6 }]);
 	await machine.start(0);

@@ -3,6 +3,7 @@ import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
 import type { Card, OverallProgress, TestRequest } from "../../../src/engine/engine.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
+import { savedRuns } from "../../../src/engine/saved-work.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
 import { temporaryFolder } from "../../helpers/clean-up.ts";
 import { fakeCard } from "../../pipeline/fake-machine.ts";
@@ -70,3 +71,26 @@ it("predicts from a save's speed only while all its time is from this device", a
 	expect(await usesSavedSpeed(undefined)).toBe(false);
 	expect(await usesSavedSpeed(undefined)).toBe(false);
 });
+
+it.each([true, undefined] as const)(
+	"an interim run that is interrupted saves unless it is a trial: %s",
+	async (isTrial) => {
+		const [dataDir, stop] = [temporaryFolder(), new AbortController()];
+		const factoring = new Factoring({ ...quiet, loadKernel: loadFactorKernel, costs: new CostModel() });
+		const context = {
+			...quiet,
+			dataDir,
+			factoring,
+			squarers: bigIntSquarers,
+			slowdown: () => 1,
+			progressIntervalMs: 0,
+		};
+		const test = new ExponentTest(
+			{ exponent: 619_979, kind: "PRP", iterations: 1_000, ...(isTrial && { isTrial }) },
+			{ ...context, onProgress: () => stop.abort(), signal: stop.signal },
+		);
+
+		await expect(test.test()).rejects.toThrow("abort");
+		expect(await savedRuns(dataDir)).toHaveLength(isTrial ? 0 : 1);
+	},
+);
