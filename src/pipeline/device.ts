@@ -29,15 +29,6 @@ export interface Device {
 
 export type DeviceState = "starting" | "ready" | "failing";
 
-/** A device as users see it. docs/reference/http.md explains the fields. */
-export interface DeviceReport {
-	readonly name: string;
-	readonly state: DeviceState;
-	readonly ms_per_iteration: number | null;
-	readonly testing: number | null;
-	readonly factoring: number[];
-}
-
 export function isInRange({ exponents }: Pick<Device, "exponents">, exponent: number): boolean {
 	return exponent >= exponents.min && exponent <= exponents.max;
 }

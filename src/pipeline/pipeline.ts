@@ -9,7 +9,8 @@ import { EngineError, type FactorOptions, type FactorResult, type FactorSearch, 
 import { readHeader } from "../engine/proof-header.ts";
 import { NORMAL_PRIORITY } from "../platform/priority.ts";
 import { BuiltInCard, followKernel } from "./built-in-card.ts";
-import { type Device, type DeviceReport, isInRange, type TrackedDevice } from "./device.ts";
+import { type Device, isInRange, type TrackedDevice } from "./device.ts";
+import { type DeviceReport, reportDevices } from "./device-reports.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { type Capacity, factoringDepth, secondsForAll, secondsToGo, type Work } from "./estimates.ts";
 import type { Emit } from "./events.ts";
@@ -231,25 +232,6 @@ export async function createPipeline(
 		return verdict;
 	};
 
-	/** The exponents in factoring are dealt to the devices that are not failing, as the tests will be. */
-	function devices(): DeviceReport[] {
-		const reports = dispatcher.devices.map((tracked) => ({ tracked, factoring: new Array<number>() }));
-		for (const exponent of inFactoring) {
-			const suitable = reports.filter(
-				({ tracked }) => tracked.state !== "failing" && isInRange(tracked.device, exponent),
-			);
-			suitable.toSorted((a, b) => a.factoring.length - b.factoring.length)[0]?.factoring.push(exponent);
-		}
-
-		return reports.map(({ tracked, factoring: exponents }) => ({
-			name: tracked.device.name,
-			state: tracked.state,
-			ms_per_iteration: tracked.device.msPerIteration ?? null,
-			testing: dispatcher.tests.find(({ place }) => place === tracked)?.steps.exponent ?? null,
-			factoring: exponents,
-		}));
-	}
-
 	/** A card needs a test in its range for itself, and one for each card with a smaller range. */
 	const needsTest: Pipeline["needsTest"] = (exponent, others) =>
 		cardsFor(exponent).some(({ device }) => {
@@ -267,7 +249,7 @@ export async function createPipeline(
 		parallel: workers + deviceCount,
 		pipeline: {
 			dispatcher,
-			devices,
+			devices: () => reportDevices(dispatcher, inFactoring),
 			isForCards,
 			hasReadyCard: (exponent) => readyCards(exponent).length > 0,
 			needsTest,

@@ -88,6 +88,7 @@ export async function stepsOfTest(
 		};
 
 		try {
+			reportAhead({ stage: kind, step: "tuning", stageDone: 0 });
 			request.onStep?.({ exponent, kind: "tuning", done: 0, secondsToGo: 0 });
 			const proof = await planAtOnce(0);
 

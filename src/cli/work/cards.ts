@@ -40,8 +40,9 @@ function sentenceOf(...[name, facts]: Parameters<Emit>): string {
 	if (name === "search-failed") return facts.err.message;
 
 	const card = facts.program;
-	if (name === "card-ready")
+	if (name === "card-ready") {
 		return `${card} needs ${facts.ms_per_iteration} ms per squaring near M${facts.exponent}, with ${facts.kernel}`;
+	}
 	if (name === "program-paused") return `paused ${card} for ${facts.seconds_paused} s: ${facts.reason}`;
 	return `the processor cannot keep up with ${card}: ${facts.reason}; ${facts.hint}`;
 }

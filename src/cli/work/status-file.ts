@@ -6,7 +6,7 @@ import { attempt } from "../../common/attempt.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
-import type { DeviceReport } from "../../pipeline/device.ts";
+import type { DeviceReport } from "../../pipeline/device-reports.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError } from "../../platform/file-error.ts";
 import { processExists } from "../../platform/process-exists.ts";
