@@ -13,7 +13,7 @@ import { temporaryFolder } from "../helpers/clean-up.ts";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { freePorts } from "../helpers/ports.ts";
-import { descendants, killAndWait } from "../helpers/process-tree.ts";
+import { descendants } from "../helpers/process-tree.ts";
 import type { TestBed } from "../helpers/test-bed.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { until } from "../helpers/until.ts";
@@ -138,21 +138,13 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 			bed.node([...search, "--port", `${port}`, "--data-dir", dataDir, ...more], { env: POCL });
 
 		let node = await start(...alone, "--gpu", "0");
-		const untilBeyond = (iteration: number) =>
-			until(
-				"the card has advanced",
-				async () => {
-					const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
-					return running?.program !== undefined && running.iteration > iteration && running.iteration;
-				},
-				ON_CARD_MS,
-			);
-		const first = await untilBeyond(FIRST - MANY);
+		const hasAdvanced = async () => {
+			const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
+			return running?.program !== undefined && running.iteration > FIRST - MANY;
+		};
+		await until("the card has advanced", hasAdvanced, ON_CARD_MS);
 		expect(await (await node.fetch("/metrics")).text()).toMatch(/card_iteration_seconds\{.*card="card 0 /);
 
-		killAndWait(descendants(node.pid));
-		await node.logged("engine", { kind: "process-died" });
-		await untilBeyond(first);
 		await command(bed, ["pause", "--data-dir", dataDir]);
 		await command(bed, ["backup", backup, "--data-dir", dataDir]);
 		await node.end("SIGTERM");

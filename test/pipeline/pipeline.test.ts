@@ -117,6 +117,9 @@ it("keeps its invariants whatever fails, and ends every test once a device for i
 			const hasCard = devicesFor(machine, machine.requests.get(exponent)!, "ready").length > 0;
 			const makesRoom = openRequests(machine).some((other) => other.exponent !== exponent && isUrgent(machine, other));
 			if (!hasCard && !makesRoom) machine.faults.push(`M${exponent} is displaced for a failing device`);
+			if (machine.saves.get(exponent)?.done === 1 && !machine.requests.get(exponent)!.isConfirmation) {
+				machine.faults.push(`M${exponent} loses the work on its proof`);
+			}
 		};
 
 		for (let event = 0; event < EVENTS_PER_RUN; event++) {
