@@ -54,5 +54,8 @@ export function commit({ kind, path }: Mishap, earlier: Picture, random: SeededR
 		const noise = (byte: number, index: number): number =>
 			index >= at && index < end && !isVersion(index) ? byte ^ 3 : byte;
 		writeFileSync(path, kind === "truncate" ? bytes.subarray(0, at) : bytes.map(noise));
+		// A simulated day takes milliseconds, so the present could pass for the time of the file's copy.
+		const later = new Date(Date.now() + 60_000);
+		utimesSync(path, later, later);
 	}
 }
