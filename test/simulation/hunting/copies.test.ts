@@ -3,7 +3,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { seedsOf } from "../seeds.ts";
 import { Life } from "./life-with-backups.ts";
 
-it.for(seedsOf(2, 8, 300))("no good copy is destroyed or miscounted (seed %i)", async (seed) => {
+// Seed 1 has no mishap. Seed 7 fails without the rechecks of proofs, and 29 if a backup mirrors its node's database.
+it.for(seedsOf([29], [1, 2, 3, 4, 7, 29], 300))("no good copy is destroyed or miscounted (seed %i)", async (seed) => {
 	const life = new Life(seed);
 	onTestFinished(() => life.close());
 

@@ -263,6 +263,8 @@ export class Life {
 		const isFatal = mishap.path.includes("ledger") || member.folder.startsWith(mishap.path);
 		if (random.happens(0.3)) await this.#backUp(owner);
 		if (isFatal || (!member.isOn && random.happens(0.8))) await this.#restart(owner);
+		// No peer has brought anything back yet.
+		if (isFatal && random.happens(0.7)) await this.#backUp(owner);
 		// A member that starts afresh with a new key cannot be told from a newcomer, while its old self is offline.
 		if (!isWatched || member.folder.startsWith(mishap.path)) return;
 
