@@ -43,7 +43,7 @@ const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"pyodide.js": "../python/pyodide.js",
 };
 const SIMULATION_POLICY = contentPolicy({
-	script: "'self' 'unsafe-inline' 'wasm-unsafe-eval' blob:",
+	script: "'self' 'unsafe-inline' 'wasm-unsafe-eval' blob: data:",
 	style: "'unsafe-inline'",
 	img: "'none'",
 	connect: "blob:",

@@ -29,11 +29,11 @@ const KERNEL = new URL("../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";
 const POLICY = contentPolicy({ script: WEBASSEMBLY, img: "'self' data:" });
 /**
- * The Content-Security-Policy in a class. It lets the page load the student's code from a blob, but still allows
- * connections only to this server.
+ * The Content-Security-Policy in a class. It lets the page run the student's code in a sandboxed frame, but still
+ * allows connections only to this server.
  */
 const CLASS_POLICY = contentPolicy({
-	script: `${WEBASSEMBLY} blob:`,
+	script: `${WEBASSEMBLY} blob: data:`,
 	img: "'self' data:",
 	connect: "'self' blob:",
 	worker: "'self' blob:",

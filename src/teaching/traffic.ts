@@ -11,8 +11,8 @@ const WINDOW_SECONDS = 10;
 
 export class Traffic {
 	readonly #config: ClusterConfig;
-	/** How many messages each node had sent at the latest sample. */
-	readonly #totals = new Map<number, number>();
+	/** How many messages each node had sent at the latest sample, and when it had last started over. */
+	readonly #totals = new Map<number, { readonly total: number; readonly since: number }>();
 	#samples: number[] = [];
 
 	constructor(config: ClusterConfig) {
@@ -22,14 +22,19 @@ export class Traffic {
 	/** Call it once a second, with the last states of the nodes that answer and of those that no longer do. */
 	measure(answering: readonly NodeState[], silent: readonly NodeState[]): string {
 		let sent = 0;
-		for (const { id, counters } of answering) {
-			const total = counters?.["messages_sent"] ?? 0;
-			// A restarted node counts from 0 again.
-			sent += Math.max(0, total - (this.#totals.get(id) ?? total));
-			this.#totals.set(id, total);
+		let hasStartedOver = false;
+		for (const { id, counters, reset, started } of answering) {
+			const latest = { total: counters?.["messages_sent"] ?? 0, since: Math.max(reset ?? 0, started) };
+			const before = this.#totals.get(id) ?? latest;
+			this.#totals.set(id, latest);
+
+			sent += Math.max(0, latest.total - before.total);
+			hasStartedOver ||= latest.since !== before.since;
 		}
-		this.#samples = [...this.#samples, sent].slice(-WINDOW_SECONDS);
-		const rate = Math.round(sum(this.#samples) / this.#samples.length);
+
+		// A save resets the nodes, and what they sent before describes other code.
+		this.#samples = hasStartedOver ? [] : [...this.#samples, sent].slice(-WINDOW_SECONDS);
+		const rate = Math.round(sum(this.#samples) / (this.#samples.length || 1));
 
 		const usual = this.#usualRate(Math.max(this.#config.nodes, this.#totals.size));
 		const stopped = silent.length === 0 ? "" : ` Stopped answering: ${silent.map(({ label }) => label).join(", ")}.`;

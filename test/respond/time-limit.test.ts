@@ -20,3 +20,15 @@ test.each([
 ])("the limit with %s", (_, share, expectedMs) => {
 	expect(interruptedAfterMs(share)).toBe(expectedMs);
 });
+
+test.each([
+	["slow steps", 1, 400, 25],
+	["slow steps on a busy machine", 0.2, 400, 25],
+	["suspensions", 0, 60_000, 10],
+])("a limit in real time with %s", (_, share, gapMs, polls) => {
+	let realMs = 0;
+	const limit = new TimeLimit({ now: () => realMs, readUsage: () => ({ user: 1_000 * share * realMs, system: 0 }) });
+	limit.start(10 * LIMIT_MS, "real");
+	while (limit.interruptBuffer[0] === 0) realMs += gapMs;
+	expect(realMs / gapMs).toBe(polls);
+});

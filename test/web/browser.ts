@@ -26,7 +26,7 @@ const V8_FLAGS = [
 	"--min-semi-space-size=16",
 ];
 
-export function launch(executablePath: string = HEADLESS_SHELL): Promise<Browser> {
+export function launch(executablePath: string = HEADLESS_SHELL, v8Flags: readonly string[] = []): Promise<Browser> {
 	return chromium.launch({
 		executablePath,
 		timeout: TIMEOUT_MS,
@@ -39,7 +39,7 @@ export function launch(executablePath: string = HEADLESS_SHELL): Promise<Browser
 			"--disable-background-networking",
 			"--disable-component-update",
 			"--disable-sync",
-			...(KEEPS_V8_DEFAULTS ? [] : [`--js-flags=${V8_FLAGS.join(" ")}`]),
+			`--js-flags=${[...(KEEPS_V8_DEFAULTS ? [] : V8_FLAGS), ...v8Flags].join(" ")}`,
 		],
 	});
 }
@@ -69,7 +69,8 @@ export async function openPage(
 		if (message.text().includes("Content Security Policy")) problems.push(message.text());
 	});
 	page.on("request", (request) => {
-		if (new URL(request.url()).origin !== new URL(url).origin) problems.push(`a request went to ${request.url()}`);
+		const { protocol, origin } = new URL(request.url());
+		if (protocol !== "blob:" && origin !== new URL(url).origin) problems.push(`a request went to ${request.url()}`);
 	});
 	await page.goto(url);
 	return { page, problems };

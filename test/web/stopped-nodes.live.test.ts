@@ -10,6 +10,8 @@ import { freePorts } from "../helpers/ports.ts";
 import { skipFor } from "../helpers/skip.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
+import { until } from "../helpers/until.ts";
+import { PlainPeer } from "../helpers/plain-peer.ts";
 
 /** Each range has one prime. */
 const [LOW, HIGH] = ["--from 4240 --to 4260", "--from 4420 --to 4430"];
@@ -69,6 +71,58 @@ describe("stopped nodes", skipFor(noBrowser), () => {
 		await startNode(cwd, first, "--workers 0");
 		await page.getByText("No prime found yet").waitFor();
 		expect(problems).toEqual([]);
+	});
+
+	test("a killed node keeps its latest prime and its log, and the search keeps its width", async () => {
+		const [cwd, port, http] = [bed.folder(), await freePorts(2), await freePorts()];
+		const node = await startNode(cwd, port, "--search alone --workers 0");
+		await startDashboard(cwd, http);
+		const { page } = await openPage(browser, `http://127.0.0.1:${http}/#search`);
+		const width = async () => (await page.locator(".search").boundingBox())!.width;
+		await page.getByText("No prime found yet").waitFor();
+		const emptyWidth = await width();
+
+		const peer = await PlainPeer.dial(port, 9);
+		peer.send("PRIME", { msg_id: 1, ttl: 0, data: 107 });
+		await page.getByText(/largest prime so far is .*107/).waitFor();
+		await node.end("SIGKILL");
+		peer.close();
+		await page.getByRole("heading", { name: "is stopped" }).waitFor();
+		expect(await page.innerText(".search .caption")).toContain("107");
+		expect([emptyWidth > 1_000, await width()]).toEqual([true, emptyWidth]);
+
+		// The dashboard stops following its nodes while no page is open.
+		await page.context().close();
+		const again = await openPage(browser, `http://127.0.0.1:${http}/#nodes`);
+		await again.page.locator(".log .row", { hasText: "107" }).first().waitFor();
+	});
+
+	test("the chart names the nodes that stopped before the dashboard started", async () => {
+		const [cwd, port, http] = [bed.folder(), await freePorts(), await freePorts()];
+		const node = await startNode(cwd, port, "--from 3000000 --to 3000500");
+		const lastState = () => readFileSync(join(cwd, `gimps-data/node-${port}/last-state.json`), "utf8");
+		await until("the node has taken a block", async () => {
+			const status = run(cwd, "status --json");
+			await status.ended;
+			return JSON.parse(status.stdout).search.leases.length > 0;
+		});
+		await node.end("SIGTERM");
+		expect(JSON.parse(lastState()).state.search.leases).not.toEqual([]);
+
+		await startDashboard(cwd, http);
+		const { page } = await openPage(browser, `http://127.0.0.1:${http}/#search`);
+		expect(await page.getByText(/^taken by/).innerText()).toContain(`taken by ${port} `);
+	});
+
+	test("running nodes without links have evicted each other", async () => {
+		const [port, http] = [await freePorts(2), await freePorts()];
+		const options = `--nodes 2 --base-port ${port} --http ${http} --workers 0 --ping-every 0.5 --stale-after 3`;
+		await run(bed.folder(), `cluster ${options}`).printed("dashboard: ");
+		const { page } = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
+		await page.getByText("Reached 2 of 2").first().waitFor();
+
+		await fetch(`http://127.0.0.1:${http}/cluster/cut/${port}/${port + 1}`, { method: "POST" });
+		await page.getByText("The nodes have evicted each other.").first().waitFor();
 	});
 
 	test("a card's error goes when its cause does", async () => {

@@ -1,11 +1,11 @@
 // Interrupts a user's Python code when it exceeds its time limit, without a second thread. Pyodide polls element 0 of
 // an "interrupt buffer" for a signal number. That is meant to be shared memory, which a page that is opened from disk
 // cannot have, so here the element is a getter that reads the clock.
-import { type ReadUsage, startWorkClock } from "../work-clock.ts";
+import { MAX_SLOWDOWN, type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;
 /**
- * The most wall-clock time that counts against the time limit between two polls. A longer gap probably means that the
+ * Without CPU time, the most time that counts against the limit between two polls. A longer gap probably means that the
  * process was suspended or starved of CPU.
  */
 const MAX_COUNTED_GAP_MS = 50;
@@ -37,6 +37,7 @@ export class TimeLimit {
 	isOver = false;
 	readonly #dependencies: TimeLimitDependencies;
 	#workClock: (() => number) | undefined;
+	#clock: Clock = "processor";
 	#remainingMs = Infinity;
 	#readAt = 0;
 
@@ -46,7 +47,8 @@ export class TimeLimit {
 
 	start(timeoutMs: number, clock: Clock): void {
 		const { now, readUsage } = this.#dependencies;
-		this.#workClock = clock === "processor" && readUsage !== undefined ? startWorkClock(readUsage, now) : undefined;
+		this.#workClock = readUsage && startWorkClock(readUsage, now);
+		this.#clock = clock;
 		this.#remainingMs = timeoutMs;
 		this.isOver = false;
 		this.#readAt = now();
@@ -72,6 +74,10 @@ export class TimeLimit {
 		const gapMs = Math.abs(now - this.#readAt);
 		if (this.#workClock !== undefined && gapMs < WORK_CLOCK_INTERVAL_MS) return 0;
 		this.#readAt = now;
-		return this.#workClock?.() ?? Math.min(gapMs, MAX_COUNTED_GAP_MS);
+		if (this.#workClock === undefined) return Math.min(gapMs, MAX_COUNTED_GAP_MS);
+
+		// In real time, a long gap counts in full unless the process has hardly run, as during a suspension.
+		const workMs = this.#workClock();
+		return this.#clock === "processor" ? workMs : Math.min(gapMs, MAX_SLOWDOWN * workMs);
 	}
 }

@@ -1,10 +1,11 @@
 // Reads what a student's program reports: its results, and the events on its links. The student may have changed that
 // program, so every field is checked and bounded.
-import { fieldsOf, listOf, numberOf, textOf } from "../../common/loose-json.ts";
+import { parse } from "../../common/lenient.ts";
+import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { abilitiesOf } from "./abilities.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
-import { type LinkEvent, MAX_DRAFT_CHARACTERS, type StudentMessage } from "./messages.ts";
-import { type StudentRecord, updateBest } from "./student-record.ts";
+import { type LinkEvent, type StudentMessage } from "./messages.ts";
+import { DRAFT, type StudentRecord, updateBest } from "./student-record.ts";
 
 const MAX_JUDGE_LEVEL = 11;
 const MAX_RULES = 16;
@@ -20,19 +21,19 @@ const GOSSIP_LEVEL = 4;
 type Report<Type> = Partial<Extract<StudentMessage, { type: Type }>>;
 
 /** Stores the latest result of the checker or the judge. `now` is in Unix seconds. */
-export function recordResult(record: StudentRecord, { level, next, rules }: Report<"passes">, now: number): void {
+export function recordResult(record: StudentRecord, report: Report<"passes">, now: number): void {
+	const { level, next, rules } = report;
 	record.level = Math.max(0, Math.min(Math.floor(numberOf(level) ?? 0), MAX_JUDGE_LEVEL));
 	record.next = textOf(next, MAX_NEXT_RULE_CHARACTERS);
 	record.rules = listOf(rules)
 		.slice(0, MAX_RULES)
 		.map((holds) => holds === true);
-	updateBest(record, record.rules);
 	while (record.passed.length < record.level) record.passed.push(now);
-}
 
-export function recordDraft(record: StudentRecord, { draft }: Report<"passes">): void {
-	const { isPython, code } = fieldsOf(draft);
-	if (typeof isPython === "boolean") record.draft = { isPython, code: textOf(code, MAX_DRAFT_CHARACTERS) };
+	// Code that another browser merely repeats keeps its version.
+	const draft = parse(DRAFT, report.draft);
+	if (draft !== null && draft.code !== record.draft?.code) record.draft = draft;
+	updateBest(record, record.rules, draft);
 }
 
 /** Keeps the student's lowest score in the challenge. */

@@ -30,6 +30,7 @@ export interface Result extends Run, Verdict {
 export interface ChallengeResult extends Run {
 	readonly type: "score";
 	readonly score: Score;
+	readonly hasTick: boolean;
 }
 
 /** Why the student's code could not be evaluated. */
@@ -46,6 +47,8 @@ export type Failure =
 			/** The rules that pass without the calls that hang, once they have been checked. */
 			readonly statuses?: Statuses | undefined;
 	  }
+	/** The page has not run the code, because its last run never ended. */
+	| { readonly type: "skipped" }
 	/** The exercise page itself failed; the student's code is not at fault. */
 	| { readonly type: "page-error"; readonly reason: string };
 
@@ -80,6 +83,7 @@ export async function evaluate(evaluation: Evaluation): Promise<Outcome> {
 		result = {
 			type: "score",
 			...runChallenge(program),
+			hasTick: loaded.routines?.tick !== undefined,
 			failed: program.firstFailed ?? program.firstRefused,
 			printedAtLoad,
 		};

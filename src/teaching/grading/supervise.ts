@@ -51,6 +51,8 @@ export interface Run {
 	readonly stoppedIn: string | null;
 	/** If a call ran out of time or memory, its kind (see kindOfCall()). */
 	readonly hungKind?: string;
+	/** Set if the worker did not start in time, so that none of the code has run. */
+	readonly isLate?: boolean;
 	/** Whether the worker finished normally, so that its host process or iframe can be reused for the next submission. */
 	readonly isReusable: boolean;
 }
@@ -74,7 +76,8 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 	const stoppedKinds: string[] = [];
 	let first: Report | undefined;
 	for (;;) {
-		const { report, stoppedIn, hungKind = "" } = await run({ submission, stoppedKinds });
+		const { report, stoppedIn, hungKind = "", isLate = false } = await runWithRetry({ submission, stoppedKinds }, run);
+		if (isLate) return report;
 		if (hungKind === LARGEST_PRIME && !stoppedKinds.includes(hungKind)) {
 			stoppedKinds.push(hungKind);
 			continue;
@@ -94,6 +97,12 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 		if (!kind || stoppedKinds.includes(kind) || stoppedKinds.length >= MAX_RERUNS) return report;
 		stoppedKinds.push(kind);
 	}
+}
+
+/** Tries once more if the checker did not start. */
+async function runWithRetry(job: Job, run: (job: Job) => Promise<Run>): Promise<Run> {
+	const first = await run(job).catch(() => undefined);
+	return first === undefined || first.isLate === true ? run(job) : first;
 }
 
 /**
@@ -133,7 +142,9 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		const factor = language === "py" && kindOf(call) === LARGE_PRIME ? LARGE_TIME_FACTOR : 1;
 		const limitMs = factor * (call === null ? LOAD_LIMIT_MS : CALL_LIMIT_MS)[language];
 		if (call === undefined) {
-			if (totalMs > START_LIMIT_MS) fail("the checker did not start in time");
+			if (totalMs <= START_LIMIT_MS) return;
+			const report = notGradedReport(file, "The checker did not start in time.");
+			resolve({ report, stoppedIn: null, isLate: true, isReusable: false });
 		} else if (callMs > limitMs) {
 			resolve(stoppedRun(file, call, describeTimeLimit(limitMs)));
 		} else if (totalMs > TOTAL_LIMIT_MS || loadMs > TOTAL_LOAD_LIMIT_MS) {

@@ -19,10 +19,10 @@ const NO_WEBASSEMBLY =
 const NAME_KEY = "gimps-node name";
 const nameFromUrl = visitorName(location.search) ?? "";
 
-/** Keeps the name for a reload, and offers it at the next visit. */
-function rememberName(name: string): void {
+/** Keeps the name for a reload, and offers the one that others see at the next visit. */
+function rememberName(name: string, shownName = name): void {
 	history.replaceState(null, "", `?${new URLSearchParams({ name }).toString()}`);
-	attempt(() => localStorage.setItem(NAME_KEY, name), undefined);
+	attempt(() => localStorage.setItem(NAME_KEY, shownName), undefined);
 }
 
 function App() {

@@ -32,17 +32,23 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
 
+	const { nodes, earlierStates } = network;
+	const ownNodes = [
+		...nodes,
+		...earlierStates.map((state, index) => ({ state, name: state.label, index: nodes.length + index })),
+	];
+
 	/**
 	 * For each lease (a reservation of exponents), the node that holds it; undefined if that node does not report to this
 	 * dashboard. A lease identifies its holder by a prefix of its public key.
 	 */
 	const holders = search.leases.map(({ key }) =>
-		network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),
+		ownNodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),
 	);
 
 	// strip.holders lists the leases in each column, as indexes of search.leases.
 	const visibleHolders = [...new Set(strip.holders.flat())].map((lease) => holders[lease]);
-	const workingNodes = network.nodes.filter((node) => visibleHolders.includes(node));
+	const workingNodes = ownNodes.filter((node) => visibleHolders.includes(node));
 	const otherCount = visibleHolders.filter((node) => node === undefined).length;
 
 	const legendItem = (shape: string, colour: string, text: string) => (
@@ -101,7 +107,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 }
 
 /** The content of the strip as text, for screen readers. */
-function describeStrip(search: ShownSearch, holders: readonly (NodeRecord | undefined)[]): string {
+function describeStrip(search: ShownSearch, holders: readonly (Pick<NodeRecord, "name"> | undefined)[]): string {
 	const leases = search.leases.map(({ key, cells: blocks, from }, index) => {
 		const holder = holders[index]?.name ?? `key ${key}`;
 		return `${holder} has taken ${plural(blocks, "block")} from ${formatInt(from)}`;

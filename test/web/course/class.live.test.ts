@@ -252,6 +252,10 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		page.once("dialog", (dialog) => void dialog.accept("Benjamin"));
 		await page.getByRole("button", { name: "Rename" }).click();
 		await expectBen("Benjamin");
+		await page.goto(`http://127.0.0.1:${visitors}/`);
+		expect(await page.getByLabel("Your name").inputValue()).toBe("Benjamin");
+		await page.getByRole("button", { name: "Join" }).click();
+		await expectBen("Benjamin");
 		await page.reload();
 		await expectBen("Benjamin");
 
@@ -289,6 +293,60 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		await rm(join(folder, "results.csv"), { recursive: true });
 		teacher = new DaemonProcess(["class", ...options]);
 		await until("the table is written", async () => (await results()).includes("Benjamin"));
+	});
+
+	test("an older draft gives way after a merge, and on an earlier port", { tags: "long" }, async () => {
+		await stop();
+		await start();
+		const open = async () => (await openPage(browser, `http://127.0.0.1:${visitors}/?name=Ada Lovelace`)).page;
+		const stored = async () => JSON.parse(await readFile(join(folder, "class.json"), "utf8")).students[0];
+		const finish = async (page: Page, code: string): Promise<void> => {
+			await write(page, code);
+			await expect.poll(stored).toMatchObject({ level: 7, bestDraft: { code } });
+		};
+		const expectGivenWay = async (page: Page, code: string, older: string): Promise<void> => {
+			await page.getByText("The class had newer code").waitFor();
+			await page.getByText("Ada Lovelace: your function runs node").waitFor();
+			expect(await page.getByRole("textbox", { name: "respond" }).inputValue()).toBe(code);
+			expect(await page.evaluate("JSON.parse(localStorage['gimps-node respond']).earlier[0].code")).toBe(older);
+			await expect.poll(stored).toMatchObject({ level: 7, draft: { code } });
+		};
+		const moveTo = async (port: number): Promise<void> => {
+			await teacher.end("SIGTERM");
+			teacher = new DaemonProcess(["class", ...options.with(options.indexOf("--visitors") + 1, String(port))]);
+			await until("the class is open", async () => (await fetch(`http://127.0.0.1:${port}/`)).ok);
+		};
+		const [weak, first, second] = ["export default () => [];", solutionOf("js"), `// later\n${solutionOf("js")}`];
+
+		const laptop = await open();
+		await finish(laptop, first);
+		const phone = await open();
+		await write(phone, weak);
+		await phone.getByText("Ada Lovelace 2: your function runs node").waitFor();
+		await laptop.context().close();
+
+		const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`, {
+			viewport: { width: 1024, height: 768 },
+		});
+		projector.on("dialog", (dialog) => void dialog.accept());
+		await projector.getByRole("button", { name: "Merge Ada Lovelace 2 into another row" }).press("Enter");
+		const here = projector.getByRole("button", { name: "Merge Ada Lovelace 2 into Ada Lovelace" });
+		await here.focus();
+		const cut =
+			"[...document.querySelectorAll('.students .name')].filter((name) => name.scrollWidth > name.clientWidth)";
+		expect(await projector.evaluate(`${cut}.length`)).toBe(0);
+		await here.press("Enter");
+		await expectGivenWay(phone, first, weak);
+
+		const otherPort = await freePorts();
+		await moveTo(otherPort);
+		await phone.goto(`http://127.0.0.1:${otherPort}/?name=Ada Lovelace`);
+		await expect.poll(() => phone.getByRole("textbox", { name: "respond" }).inputValue()).toBe(first);
+		await finish(phone, second);
+		await moveTo(visitors);
+		await phone.goto(`http://127.0.0.1:${visitors}/?name=Ada Lovelace`);
+		await expectGivenWay(phone, second, first);
+		await Promise.all(browser.contexts().map((context) => context.close()));
 	});
 
 	test("the class's page fits on a phone, even if a program ended with a long message", async () => {

@@ -35,7 +35,7 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 			<Summary students={students} group={group} />
 			<Ranking students={students} />
 			<ul
-				class="students"
+				class={classes("students", merging !== undefined && "merging")}
 				style={{ "--columns": columns, "--rows": Math.max(1, Math.ceil(students.length / columns)) }}
 			>
 				{byName.map((student) => (

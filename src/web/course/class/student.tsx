@@ -1,6 +1,6 @@
 // The exercise page during a class, where a student writes the function `respond`. Each version that can be run is also
 // given to their real node in the class's network, unless the student only looks at one that is worse.
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { MAX_NAME_LENGTH } from "../../../common/visitor-name.ts";
 import { splitBrowserKey } from "../../../teaching/classroom/messages.ts";
 import { useRedraw } from "../../common/ui.tsx";
@@ -13,13 +13,15 @@ import { loadInterpreter } from "../exercise/python-files.ts";
 import type { Attempt } from "../exercise/runner.ts";
 import { StudentNetwork } from "./student-network.tsx";
 import { StudentNode } from "./student-node.ts";
+import { readSource } from "./student-worker.ts?worker&inline";
+import { WorkerFrame } from "../exercise/worker-frame.ts";
 import "./student.css";
 
 interface StudentProps {
 	readonly name: string;
 	readonly kernel: ArrayBuffer;
-	/** Gets the name under which this browser first knew the student. Unlike the class's name, it never changes. */
-	readonly onRecognized: (name: string) => void;
+	/** Gets the name under which this browser first knew the student. It never changes, unlike `shownName`. */
+	readonly onRecognized: (firstName: string, shownName: string) => void;
 }
 
 export function Student(props: StudentProps) {
@@ -28,6 +30,8 @@ export function Student(props: StudentProps) {
 	// A visit always starts with the exercise. The student's node keeps running the exercise's function during the
 	// challenge.
 	const [task, setTask] = useState<Task>("exercise");
+	// Only the exercise gives the node a function, in place of one that has given way.
+	useEffect(() => setTask("exercise"), [node.dropCount]);
 	if (node.hasMoved) return <Moved />;
 
 	return (
@@ -43,7 +47,7 @@ export function Student(props: StudentProps) {
 			onScore={(messages) => node.reportScore(messages)}
 			isClass
 			classNetwork={<StudentNetwork id={node.id} />}
-			onFailure={(reason) => node.reportFailure(reason)}
+			onFailure={(reason, isHang) => node.reportFailure(reason, isHang)}
 			onResult={(result, attempt) => void giveToNode(node, result, attempt)}
 		/>
 	);
@@ -51,14 +55,17 @@ export function Student(props: StudentProps) {
 
 function joinClass({ name, kernel, onRecognized }: StudentProps): StudentNode {
 	drafts.openFor(name);
-	const node = new StudentNode(name, kernel);
-	node.onWelcome = ({ key, draft }) => {
+	const node = new StudentNode(name, kernel, (listeners) => WorkerFrame.run(readSource(), listeners));
+	node.onWelcome = ({ key, name: shownName, draft, bestDrafts }) => {
+		const codeBefore = drafts.code("exercise");
 		// The student may have typed the name that the class shows, and not the one under which the drafts are stored.
 		const firstName = splitBrowserKey(key).name;
-		onRecognized(firstName);
+		onRecognized(firstName, shownName);
 		drafts.openFor(firstName);
+		drafts.addName(shownName);
 
-		if (draft !== null) drafts.recover(draft.isPython ? "py" : "js", draft.code);
+		drafts.recover(draft, bestDrafts);
+		if (drafts.code("exercise") !== codeBefore) node.dropFunction();
 		// The class may have been down when the student made this score.
 		if (drafts.bestScore !== null) node.reportScore(drafts.bestScore);
 	};
@@ -66,10 +73,13 @@ function joinClass({ name, kernel, onRecognized }: StudentProps): StudentNode {
 }
 
 async function giveToNode(node: StudentNode, { grade }: Result, { code, language }: Attempt): Promise<void> {
+	const python = await loadInterpreter(language);
+	// The class's copy may have replaced this code during its run.
+	if (code !== drafts.code("exercise")) return;
 	if (drafts.isBrowsing && node.passesMoreThan(grade)) return node.keepFunction();
 
 	drafts.noteRunning(language);
-	node.setFunction({ code, python: await loadInterpreter(language), grade });
+	node.setFunction({ code, python, grade, version: drafts.newVersion() });
 }
 
 /** The words that follow the student's name. */
@@ -86,6 +96,7 @@ function Status({ node }: { readonly node: StudentNode }) {
 	if (node.id !== null && !node.isConnected && !node.isRefused) {
 		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}
+	const place = drafts.givenWay === drafts.language ? 'in the menu "Try a function that ..."' : "under its language";
 	const rename = (): void => {
 		const name = prompt(`Your name, in up to ${MAX_NAME_LENGTH} characters`, node.shownName);
 		if (name !== null) node.rename(name);
@@ -95,6 +106,7 @@ function Status({ node }: { readonly node: StudentNode }) {
 			<span role="status">
 				<b>{node.shownName}</b>
 				{describeNode(node)} <span class="bad">{problem}</span>
+				{drafts.givenWay !== null && ` The class had newer code. Your older draft is ${place}.`}
 			</span>
 			{node.isConnected && <button onClick={rename}>Rename</button>}
 			<a href="#class">See the class</a>

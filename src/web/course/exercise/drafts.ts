@@ -7,6 +7,7 @@ import { attempt } from "../../../common/attempt.ts";
 import { foldName } from "../../../common/visitor-name.ts";
 import { examplesOf, startOf, type Task } from "../../../teaching/exercise/functions.ts";
 import type { Language } from "../../../teaching/exercise/languages.ts";
+import type { Draft } from "../../../teaching/classroom/messages.ts";
 
 /** The storage key of a draft. The exercise's keys are just "js" and "py". */
 type Slot = Language | `challenge ${Language}`;
@@ -16,6 +17,12 @@ interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 	readonly language?: Language;
 	/** In a class, the language of the function that the student's node runs. */
 	readonly running?: Language;
+	/** A random name for these drafts, with which the versions that they send to a class begin. */
+	readonly author?: string;
+	/** The version of the class's copy that the drafts have last seen. */
+	readonly base?: string;
+	/** The code whose run has not ended, by slot. */
+	readonly unfinished?: Readonly<Partial<Record<Slot, string | undefined>>>;
 	readonly earlier?: readonly EarlierDraft[];
 	/** The visitor's best score in the challenge, in messages per prime (lower is better). */
 	readonly best?: number;
@@ -48,6 +55,10 @@ export class Drafts {
 	isUnsaved = false;
 	/** True if the visitor has opened another language or an example since last editing the exercise. */
 	isBrowsing = false;
+	/** The language of the draft that has given way to the class's copy since the last edit, if any. */
+	givenWay: Language | null = null;
+	/** The runs that had not ended when the drafts were opened. One of them may have crashed the tab. */
+	#unfinished: Stored["unfinished"];
 	/** The examples that are shown in place of drafts. They are not saved. */
 	readonly #examples = new Map<Slot, string>();
 
@@ -55,6 +66,7 @@ export class Drafts {
 	constructor(storage: () => TextStorage) {
 		this.#storage = storage;
 		this.#stored = this.#synced = this.#read();
+		this.#unfinished = this.#stored.unfinished;
 	}
 
 	/** Switches to the drafts of a student in a class, and to the language that the student's node ran last. */
@@ -66,19 +78,69 @@ export class Drafts {
 		const owner = attempt(() => this.#storage().getItem(OWNER_KEY), null) ?? student;
 		attempt(() => this.#storage().setItem(OWNER_KEY, owner), undefined);
 
-		this.#key = owner === student ? STORAGE_KEY : `${STORAGE_KEY} of ${student}`;
+		this.#key = attempt(() => this.#storage().getItem(aliasKey(name)), null) ?? keyOf(student, owner);
 		this.#synced = this.#read();
 		this.#stored = { ...this.#synced, language: this.#synced.running ?? this.#synced.language ?? "js" };
+		this.#unfinished = this.#stored.unfinished;
 	}
 
-	/** Takes the code that the class has kept. It becomes the draft if there is none, and is otherwise set aside. */
-	recover(language: Language, code: string): void {
-		const start = startOf("exercise", language);
-		const draft = this.#stored[language] ?? start;
-		if (code === draft || code === start) return;
+	/** Lets the name that the class shows open these drafts too, even in another class, unless it has code of its own. */
+	addName(name: string): void {
+		const owner = attempt(() => this.#storage().getItem(OWNER_KEY), null);
+		const { js, py } = this.#read(keyOf(foldName(name), owner));
+		if ((js ?? py) === undefined) attempt(() => this.#storage().setItem(aliasKey(name), this.#key), undefined);
+	}
 
-		if (draft === start) this.#save({ language, [language]: code });
-		else this.#setAside(language, code);
+	/** Returns a new version, for code that is sent to the class. */
+	newVersion(): string {
+		if (this.#stored.author === undefined) this.#save({ author: crypto.getRandomValues(new Uint32Array(2)).join("") });
+		return `${this.#stored.author} ${crypto.getRandomValues(new Uint32Array(1)).join("")}`;
+	}
+
+	/**
+	 * Takes the code that the class has kept. The drafts are behind if its latest copy comes from elsewhere, and is not
+	 * the one that they began from. They then give way. The code of the best results joins the earlier drafts.
+	 */
+	recover(latest: Draft | null, best: readonly Draft[]): void {
+		this.sync();
+		for (const { isPython, code } of best) {
+			const language = isPython ? "py" : "js";
+			const known = [startOf("exercise", language), this.#stored[language]];
+			const isListed = this.#stored.earlier?.some((other) => other.code === code) === true;
+			if (!known.includes(code) && !isListed) this.#setAside(language, code);
+		}
+		if (latest === null) return;
+
+		const { isPython, code, version } = latest;
+		const language = isPython ? "py" : "js";
+		const start = startOf("exercise", language);
+		const isBehind = version !== this.#stored.base && !version.startsWith(`${this.#stored.author} `);
+		if (!isBehind || code === start) return;
+
+		if (language !== this.language && this.#draft("exercise") !== startOf("exercise", this.language)) {
+			this.givenWay = this.language;
+		}
+
+		const draft = this.#stored[language] ?? start;
+		if (draft !== start && draft !== code) {
+			this.#setAside(language, draft);
+			this.givenWay = language;
+		}
+
+		this.#examples.delete(language);
+		this.isBrowsing = false;
+		this.#save({ language, running: language, [language]: code, base: version });
+	}
+
+	/** Records the code whose run begins. Without code, it records that the run has ended. */
+	noteRun(task: Task, language: Language, code?: string): void {
+		this.#save({ unfinished: { ...this.#stored.unfinished, [slotOf(task, language)]: code } });
+		this.#unfinished = { ...this.#unfinished, [slotOf(task, language)]: undefined };
+	}
+
+	/** Whether the last run of the shown code, in an earlier visit, never ended. */
+	isUnfinished(task: Task): boolean {
+		return this.#unfinished?.[this.#slot(task)] === this.code(task);
 	}
 
 	#setAside(slot: Slot, code: string): void {
@@ -139,7 +201,7 @@ export class Drafts {
 			this.#setAside(slot, this.#draft(task));
 		}
 
-		if (task === "exercise") this.isBrowsing = false;
+		if (task === "exercise") Object.assign(this, { isBrowsing: false, givenWay: null });
 		this.#examples.delete(slot);
 		this.#save({ [slot]: code });
 	}
@@ -171,7 +233,7 @@ export class Drafts {
 	}
 
 	#slot(task: Task): Slot {
-		return task === "exercise" ? this.language : `challenge ${this.language}`;
+		return slotOf(task, this.language);
 	}
 
 	#draft(task: Task): string {
@@ -179,8 +241,8 @@ export class Drafts {
 		return typeof draft === "string" ? draft : startOf(task, this.language);
 	}
 
-	#read(): Stored {
-		return attempt(() => ({ ...(JSON.parse(this.#storage().getItem(this.#key) ?? "{}") as Stored) }), {});
+	#read(key = this.#key): Stored {
+		return attempt(() => ({ ...(JSON.parse(this.#storage().getItem(key) ?? "{}") as Stored) }), {});
 	}
 
 	#save(changes: Stored): void {
@@ -195,6 +257,18 @@ export class Drafts {
 			this.isUnsaved = true;
 		}
 	}
+}
+
+function slotOf(task: Task, language: Language): Slot {
+	return task === "exercise" ? language : `challenge ${language}`;
+}
+
+function keyOf(student: string, owner: string | null): string {
+	return owner === student ? STORAGE_KEY : `${STORAGE_KEY} of ${student}`;
+}
+
+function aliasKey(name: string): string {
+	return `${STORAGE_KEY} key of ${foldName(name)}`;
 }
 
 export const drafts = new Drafts(() => window.localStorage);

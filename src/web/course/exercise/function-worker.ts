@@ -4,8 +4,8 @@
 import { LOAD_TIMEOUT_MS } from "../../../respond/python/python-respond.ts";
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
-// oxlint-disable-next-line import/default -- Vite creates this module
-import InlineWorker from "./worker.ts?worker&inline";
+import { WorkerFrame } from "./worker-frame.ts";
+import { readSource } from "./worker.ts?worker&inline";
 
 /** The time limit for loading the worker and starting Python, which allows for a slow phone. */
 const START_TIMEOUT_MS = 90_000;
@@ -22,11 +22,10 @@ interface Callbacks {
 export class FunctionWorker {
 	readonly #maxSilenceMs: number;
 	readonly #callbacks: Callbacks;
-	#worker: Worker | null = null;
-	readonly #watchdog = new Watchdog(() => {
-		this.terminate();
-		this.#callbacks.onSilence();
-	});
+	#worker: WorkerFrame | null = null;
+	/** The command to send again if the frame is lost before the worker has begun it. */
+	#repeatable: Command | null = null;
+	readonly #watchdog = new Watchdog(() => this.#giveUp());
 
 	/**
 	 * `maxSilenceMs` is how long a busy worker may go without a heartbeat before it is terminated. It normally sends one
@@ -40,32 +39,44 @@ export class FunctionWorker {
 	send(command: Command): void {
 		this.#worker ??= this.#start();
 		this.#worker.postMessage(command, []);
+		this.#repeatable = "source" in command ? command : null;
 		this.#watchdog.restart(START_TIMEOUT_MS);
 	}
 
 	terminate(): void {
 		this.#watchdog.stop();
-		this.#worker?.terminate();
+		this.#worker?.remove();
 		this.#worker = null;
 	}
 
-	#start(): Worker {
-		const worker = new InlineWorker();
-		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
-			// Ignore late reports from a worker that has been terminated.
-			if (worker !== this.#worker) return;
-			const isBusy = ["heartbeat", "calling", "returned", "checked"].includes(report.type);
-			const isLoading = report.type === "calling" && report.call === null;
-			if (isBusy) this.#watchdog.restart(isLoading ? LOAD_TIMEOUT_MS : this.#maxSilenceMs);
-			else this.#watchdog.stop();
-			this.#callbacks.onReport(report);
+	#giveUp(): void {
+		this.terminate();
+		this.#callbacks.onSilence();
+	}
+
+	#start(): WorkerFrame {
+		return WorkerFrame.run<Report>(readSource(), {
+			onMessage: (report) => {
+				this.#repeatable = null;
+				const isBusy = ["heartbeat", "calling", "returned", "checked"].includes(report.type);
+				const isLoading = report.type === "calling" && report.call === null;
+				if (isBusy) this.#watchdog.restart(isLoading ? LOAD_TIMEOUT_MS : this.#maxSilenceMs);
+				else this.#watchdog.stop();
+				this.#callbacks.onReport(report);
+			},
+			onError: (message) => {
+				this.terminate();
+				// There is no message if the worker could not be loaded.
+				this.#callbacks.onCrash(message || "The browser did not start the simulation");
+			},
+			onLost: () => {
+				if (this.#repeatable === null) return this.#giveUp();
+
+				// A terminated worker runs on for a moment, and may crash the process of its successor.
+				this.terminate();
+				this.send(this.#repeatable);
+				this.#repeatable = null;
+			},
 		});
-		worker.addEventListener("error", ({ message }) => {
-			if (worker !== this.#worker) return;
-			this.terminate();
-			// The event has no message if the worker could not be loaded.
-			this.#callbacks.onCrash(message || "The browser did not start the simulation");
-		});
-		return worker;
 	}
 }

@@ -130,7 +130,9 @@ export class Runner {
 	}
 
 	#handleSilence(): void {
-		const run = this.#current!;
+		const run = this.#current;
+		if (run === null) return;
+
 		const isInCode = run.isTraced ? run.openCall !== null : run.startedAt !== null;
 		if (isInCode) this.#handleHang(run, { type: "hang", call: run.openCall?.call ?? null, line: null, printed: [] });
 		else this.#finish({ type: "page-error", reason: "The simulation timed out" });

@@ -76,6 +76,10 @@ export class SimulatedCluster {
 	}
 
 	async #start(): Promise<void> {
+		if (this.settings.usesVisitorsFunction && drafts.isUnfinished("exercise")) {
+			return this.#fail(describeFailure({ type: "skipped" }));
+		}
+
 		const source = this.settings.usesVisitorsFunction
 			? { code: drafts.code("exercise"), python: await loadInterpreter(drafts.language) }
 			: null;

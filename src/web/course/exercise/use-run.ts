@@ -3,6 +3,8 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Outcome } from "../../../teaching/exercise/evaluate.ts";
 import { type Attempt, Runner } from "./runner.ts";
 import type { Trace } from "../../../teaching/exercise/trace.ts";
+import { useWindowEvents } from "../../common/ui.tsx";
+import { drafts } from "./drafts.ts";
 
 /** The code is run this long after the last keystroke. */
 const DEBOUNCE_MS = 150;
@@ -27,29 +29,51 @@ export function useRun(attempt: Attempt, onOutcome: (outcome: Outcome, attempt: 
 	const latest = useRef({ attempt, onOutcome });
 	latest.current = { attempt, onOutcome };
 
-	const runner = useMemo(() => {
-		const show = (outcome: Outcome, tried: Attempt): void => {
-			if (!isSame(tried, latest.current.attempt)) return;
-			latest.current.onOutcome(outcome, tried);
-			setShown((before) => {
-				const earlierTrace = before?.attempt.task === tried.task ? before.trace : null;
-				return { outcome, attempt: tried, trace: "trace" in outcome ? outcome.trace : earlierTrace };
-			});
-		};
-		return new Runner((outcome, tried) => {
-			if (outcome.type === "load-error") setTimeout(() => show(outcome, tried), LOAD_ERROR_DELAY_MS);
-			else show(outcome, tried);
+	const show = (outcome: Outcome, tried: Attempt): void => {
+		if (!isSame(tried, latest.current.attempt)) return;
+		latest.current.onOutcome(outcome, tried);
+		setShown((before) => {
+			const earlierTrace = before?.attempt.task === tried.task ? before.trace : null;
+			return { outcome, attempt: tried, trace: "trace" in outcome ? outcome.trace : earlierTrace };
 		});
-	}, []);
+	};
+
+	// The drafts remember a run until it ends or the visitor leaves, so only a hang or a crash of the tab leaves a mark.
+	const running = useRef<Attempt | null>(null);
+	const forgetRun = (): void => {
+		if (running.current !== null) drafts.noteRun(running.current.task, running.current.language);
+		running.current = null;
+	};
+	useWindowEvents(["pagehide"], forgetRun);
+
+	const runner = useMemo(
+		() =>
+			new Runner((outcome, tried) => {
+				if (outcome.type === "hang") running.current = null;
+				forgetRun();
+				if (outcome.type === "load-error") setTimeout(() => show(outcome, tried), LOAD_ERROR_DELAY_MS);
+				else show(outcome, tried);
+			}),
+		[],
+	);
 	useEffect(() => () => runner.close(), []);
+	useEffect(() => forgetRun, []);
+
+	const run = (): void => {
+		forgetRun();
+		running.current = attempt;
+		drafts.noteRun(attempt.task, attempt.language, attempt.code);
+		runner.run(attempt);
+	};
 	useEffect(() => {
-		const debounceTimer = setTimeout(() => runner.run(attempt), DEBOUNCE_MS);
+		const skip = (): void => show({ type: "skipped" }, attempt);
+		const debounceTimer = setTimeout(drafts.isUnfinished(attempt.task) ? skip : run, DEBOUNCE_MS);
 		return () => clearTimeout(debounceTimer);
 	}, [attempt.code, attempt.language, attempt.task]);
 
 	const retry = (): void => {
 		setShown(null);
-		runner.run(attempt);
+		run();
 	};
 
 	return {

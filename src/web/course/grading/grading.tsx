@@ -144,8 +144,8 @@ async function grade(
 		const notes = [...latest.notes, ...describeChoices(rows), ...describeUpload(rows)];
 		update({ stage: signal.aborted ? "stopped" : "done", rows, notes });
 	} catch (error) {
+		update({ stage: "failed", error: (error as Error).message });
 		if (!(error instanceof GradingError || error instanceof DownloadError)) throw error;
-		update({ stage: "failed", error: error.message });
 	}
 }
 

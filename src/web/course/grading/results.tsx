@@ -29,7 +29,7 @@ export function Results({ onStop, ...progress }: Progress & { readonly onStop: (
 		<>
 			{stage === "failed" ? (
 				<p class="bad" role="alert">
-					{error}.
+					{error}. {rows.length > 0 && <Downloads rows={rows} />}
 				</p>
 			) : (
 				<p class="wrap">

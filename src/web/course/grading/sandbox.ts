@@ -8,9 +8,9 @@ import { GradingError, gradeWith, type Run, supervise } from "../../../teaching/
 import { loadInterpreter, type PythonFiles } from "../exercise/python-files.ts";
 import type { Command } from "../exercise/worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
-import InlineWorker from "../exercise/worker.ts?worker&inline";
+import InlineWorker, { readSource } from "../exercise/worker.ts?worker&inline";
 import type { SnapshotAnswer } from "./sandbox-worker.ts";
-import { WorkerFrame } from "./worker-frame.ts";
+import { WorkerFrame } from "../exercise/worker-frame.ts";
 
 /**
  * A Content-Security-Policy that allows only code that is in memory already. Workers inherit it, and it cannot be
@@ -73,7 +73,10 @@ async function runInFrame(job: Job): Promise<Run> {
 	idleFrame = undefined;
 
 	try {
-		const run = await runInWorker(job, null, frame.startWorker.bind(frame));
+		const run = await runInWorker(job, null, (command, port, onError) => {
+			frame.startWorker(readSource(), { onError });
+			frame.postMessage(command, [port]);
+		});
 		const isAlive = await frame.endWorker();
 		if (isAlive && run.isReusable) idleFrame ??= frame;
 		return isAlive || run.stoppedIn === null
@@ -87,7 +90,7 @@ async function runInFrame(job: Job): Promise<Run> {
 async function runInWorker(
 	job: Job,
 	python: PythonFiles | null,
-	startWorker: WorkerFrame["startWorker"],
+	startWorker: (command: Command, port: MessagePort, onError: (message: string) => void) => void,
 ): Promise<Run> {
 	// Receive the results on a private channel, since the student's code can post messages on the worker's default one.
 	const { port1, port2 } = new MessageChannel();
