@@ -62,19 +62,24 @@ test("a class of 0.1.0 keeps its students and results, and recognises them by th
 	expect(table.replaceAll(/(,[^,\r\n]*){2}$/gm, "")).toBe(moved(results.toString()));
 });
 
-test("a class of 3.0.0 keeps every field, and recognises its students", async () => {
+test.for([
+	["3.0.0/class", 1750, "Zoë-key"],
+	["4.0.0-class", 1650, "w6h4t2r9 Zoe at home"],
+] as const)("the class in %s keeps every field, and recognises its students", async ([fixture, ids, key]) => {
 	const folder = bed.folder();
-	cpSync(new URL("3.0.0/class/gimps-class", import.meta.url), folder, { recursive: true });
+	cpSync(new URL(`${fixture}/gimps-class`, import.meta.url), folder, { recursive: true });
 	const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 	const [port, basePort] = [await freePorts(), await freePorts(PORT_OFFSET + 3)];
 	const moved = (text: string): string =>
-		text.replaceAll(/\b1750(\d)\b/g, (_, index: string) => String(basePort + Number(index)));
+		text.replaceAll(new RegExp(String.raw`\b${ids}(\d)\b`, "g"), (_, index: string) =>
+			String(basePort + Number(index)),
+		);
 	const [stored, results] = [moved(read("class.json")), moved(read("results.csv"))];
 	writeFileSync(join(folder, "class.json"), stored);
 
 	const ports = `--port=${port} --http=0 --visitors=off --base-port=${basePort}`;
 	const teacher = await bed.run(["class", ...ports.split(" "), "--data-dir", folder]).printed("dashboard: ");
-	expect((await ScriptedStudent.join(port, { name: "Zoë", key: "Zoë-key" })).id).toBe(basePort + 3);
+	expect((await ScriptedStudent.join(port, { name: "Zoë", key })).id).toBe(basePort + 3);
 	await teacher.end("SIGTERM");
 	expect(JSON.parse(read("class.json"))).toMatchObject(JSON.parse(stored));
 	expect(read("results.csv")).toBe(results);
