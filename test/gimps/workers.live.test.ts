@@ -129,7 +129,8 @@ describe("the workers of a folder", () => {
 	});
 
 	it("give an idle card the first test that no earlier line would factor, and otherwise keep the order", async () => {
-		Object.assign(engine, { pipeline: { cardCount: 1, isForCards: (exponent: number) => exponent > 13 } });
+		const needsTest = (exponent: number, others: number[]) => exponent > 13 && others.every((other) => other <= 13);
+		Object.assign(engine, { pipeline: { needsTest, isForCards: (exponent: number) => exponent > 13 } });
 		await start(["Factor=61,20,24", "Test=13", "Factor=89,20,24", "Test=89", "Test=17", "Test=19"]);
 		await untilRunning(17, 61);
 

@@ -1,5 +1,6 @@
 // A machine on which the real pipeline drives fake cards, a fake program and a fake disk, in vitest's fake time. It
 // records in `faults` what no pipeline may do to it.
+import { vi } from "vitest";
 import { type Card, type Engine, type EngineOptions, GpuError } from "../../src/engine/engine.ts";
 import type { OverallProgress, TestOptions, TestResult } from "../../src/engine/engine.ts";
 import type { Device } from "../../src/pipeline/device.ts";
@@ -40,7 +41,10 @@ export function fakeCard(number: number, more: Partial<ChosenCard> = {}): Chosen
 	return { name: "Fake", driver: "", whyNoOthers: undefined, ...kind, ...place, ...sizes, ...more };
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+function sleep(ms: number): Promise<void> {
+	if (!vi.isFakeTimers()) throw new Error("a fake machine needs fake timers");
+	return new Promise((resolve) => setTimeout(resolve, ms));
+}
 
 export class FakeMachine {
 	readonly faults: string[] = [];

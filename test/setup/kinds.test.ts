@@ -52,7 +52,7 @@ function withHelpers(files: readonly string[]): string[] {
 function liveImportsOf(start: string): string[] {
 	return withHelpers([start]).flatMap((file) => {
 		const live = importsOf(file).filter((target) => LIVE_PACKAGES.test(target) || LIVE_SOURCES.includes(target));
-		if (REAL_TIMER.test(read(file))) live.push("a timer");
+		if (REAL_TIMER.test(read(file)) && !read(file).includes("if (!vi.isFakeTimers()) throw")) live.push("a timer");
 		return live.map((what) => `${start}: ${what} in ${file}`);
 	});
 }

@@ -1,3 +1,4 @@
+/** @module-tag quick */
 import { describe, expect, it } from "vitest";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
