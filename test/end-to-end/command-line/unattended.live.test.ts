@@ -194,7 +194,11 @@ test("a refused start leaves no new folder, and keeps an old one", async ({ bed 
 	const busy = (await bed.node(["--workers", "0"])).port;
 	const port = await freePorts();
 	const refused = [`--port ${busy}`, `--port ${port} --http ${busy}`, `--port ${port} --program missing`];
-	for (const line of refused) expect((await bed.run(line.split(" "), { cwd }).ended).code).toBeGreaterThan(0);
+	for (const line of refused) {
+		const start = bed.run(line.split(" "), { cwd });
+		expect((await start.ended).code).toBeGreaterThan(0);
+		expect(start.stdout + start.stderr).not.toContain("rename");
+	}
 	expect(readdirSync(cwd)).toEqual([]);
 
 	await finished(bed, cwd, `--port ${port} --from 3 --to 5 --exit-when-done --nice 0`);
