@@ -91,7 +91,7 @@ class Device {
 				else if (message.type === "refused") own.destroy();
 			});
 		});
-		this.drafts.recover(this.welcome.draft, this.welcome.bestDrafts);
+		this.drafts.recover(this.welcome);
 		await nextTurn();
 	}
 

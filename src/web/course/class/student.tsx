@@ -56,7 +56,8 @@ export function Student(props: StudentProps) {
 function joinClass({ name, kernel, onRecognized }: StudentProps): StudentNode {
 	drafts.openFor(name);
 	const node = new StudentNode(name, kernel, (listeners) => WorkerFrame.run(readSource(), listeners));
-	node.onWelcome = ({ key, name: shownName, draft, bestDrafts }) => {
+	node.onWelcome = (welcome) => {
+		const { key, name: shownName } = welcome;
 		const codeBefore = drafts.code("exercise");
 		// The student may have typed the name that the class shows, and not the one under which the drafts are stored.
 		const firstName = splitBrowserKey(key).name;
@@ -64,7 +65,7 @@ function joinClass({ name, kernel, onRecognized }: StudentProps): StudentNode {
 		drafts.openFor(firstName);
 		drafts.addName(shownName);
 
-		drafts.recover(draft, bestDrafts);
+		drafts.recover(welcome);
 		if (drafts.code("exercise") !== codeBefore) node.dropFunction();
 		// The class may have been down when the student made this score.
 		if (drafts.bestScore !== null) node.reportScore(drafts.bestScore);

@@ -7,7 +7,7 @@ import { attempt } from "../../../common/attempt.ts";
 import { foldName } from "../../../common/visitor-name.ts";
 import { examplesOf, startOf, type Task } from "../../../teaching/exercise/functions.ts";
 import type { Language } from "../../../teaching/exercise/languages.ts";
-import type { Draft } from "../../../teaching/classroom/messages.ts";
+import type { Welcome } from "../../../teaching/classroom/messages.ts";
 
 /** The storage key of a draft. The exercise's keys are just "js" and "py". */
 type Slot = Language | `challenge ${Language}`;
@@ -101,9 +101,9 @@ export class Drafts {
 	 * Takes the code that the class has kept. The drafts are behind if its latest copy comes from elsewhere, and is not
 	 * the one that they began from. They then give way. The code of the best results joins the earlier drafts.
 	 */
-	recover(latest: Draft | null, best: readonly Draft[]): void {
+	recover({ draft: latest, isFinished, bestDrafts }: Pick<Welcome, "draft" | "isFinished" | "bestDrafts">): void {
 		this.sync();
-		for (const { isPython, code } of best) {
+		for (const { isPython, code } of bestDrafts) {
 			const language = isPython ? "py" : "js";
 			const known = [startOf("exercise", language), this.#stored[language]];
 			const isListed = this.#stored.earlier?.some((other) => other.code === code) === true;
@@ -117,11 +117,15 @@ export class Drafts {
 		const isBehind = version !== this.#stored.base && !version.startsWith(`${this.#stored.author} `);
 		if (!isBehind || code === start) return;
 
-		if (language !== this.language && this.#draft("exercise") !== startOf("exercise", this.language)) {
-			this.givenWay = this.language;
+		// A copy without a version may be the older one, so only a finished one replaces an edited draft.
+		const isEdited = this.#draft("exercise") !== startOf("exercise", this.language);
+		const draft = this.#stored[language] ?? start;
+		if (version === "" && !isFinished && isEdited) {
+			if (draft !== code) this.#setAside(language, code);
+			return;
 		}
 
-		const draft = this.#stored[language] ?? start;
+		if (language !== this.language && isEdited) this.givenWay = this.language;
 		if (draft !== start && draft !== code) {
 			this.#setAside(language, draft);
 			this.givenWay = language;

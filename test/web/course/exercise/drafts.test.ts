@@ -82,3 +82,16 @@ test("a tab that missed an update sets the newer draft aside", () => {
 	for (const text of ["a", "ab"]) older.edit("exercise", text);
 	expect(open().earlier("exercise")).toMatchObject([{ code: "newer" }]);
 });
+
+test.each([
+	["an unfinished copy without a version joins the menu", '{"js":"mine"}', "", false, "mine", ["kept"]],
+	["a finished one takes over", '{"js":"mine"}', "", true, "kept", ["mine"]],
+	["an unfinished one fills an empty editor", null, "", false, "kept", []],
+	["a newer version takes over", '{"js":"mine"}', "phone 1", false, "kept", ["mine"]],
+])("of a class's copies, %s", (_, stored, version, isFinished, shown, inMenu) => {
+	const drafts = browser(stored)();
+	const draft = { isPython: false, code: "kept", version };
+	drafts.recover({ draft, isFinished, bestDrafts: [] });
+	expect(drafts.code("exercise")).toBe(shown);
+	expect(drafts.earlier("exercise").map(({ code }) => code)).toEqual(inMenu);
+});
