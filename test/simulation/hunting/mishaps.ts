@@ -46,7 +46,7 @@ export function commit({ kind, path }: Mishap, earlier: Picture, random: SeededR
 			utimesSync(file, mtime, mtime);
 		}
 	} else if (kind !== "delete") {
-		const bytes = readFileSync(path);
+		const [bytes, { mtime }] = [readFileSync(path), statSync(path)];
 		const at = random.integer(0, Math.max(0, (random.happens(0.3) ? Math.min(60, bytes.length) : bytes.length) - 1));
 		const end = at + random.pick([1, 1, 512]);
 		// Another number in the header of a database cannot be told from that of a later release.
@@ -54,8 +54,7 @@ export function commit({ kind, path }: Mishap, earlier: Picture, random: SeededR
 		const noise = (byte: number, index: number): number =>
 			index >= at && index < end && !isVersion(index) ? byte ^ 3 : byte;
 		writeFileSync(path, kind === "truncate" ? bytes.subarray(0, at) : bytes.map(noise));
-		// A simulated day takes milliseconds, so the present could pass for the time of the file's copy.
-		const later = new Date(Date.now() + 60_000);
-		utimesSync(path, later, later);
+		// A disk error does not change a file's time.
+		utimesSync(path, mtime, mtime);
 	}
 }
