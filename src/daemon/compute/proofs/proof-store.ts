@@ -79,6 +79,7 @@ export class ProofStore {
 	readonly receipts: Receipts;
 	/** The keys of the club members whose copies count; null if all do. */
 	#keepers: ReadonlySet<string> | null = null;
+	#missing: ReadonlySet<string> = new Set();
 	#listed: readonly ListedProof[] = [];
 	#uploaded: ReadonlySet<number> = new Set();
 	readonly #readUploaded: () => ReadonlySet<number>;
@@ -179,9 +180,12 @@ export class ProofStore {
 		return this.#queue;
 	}
 
-	/** Sets the members of the club whose copies of proofs count. */
-	setKeepers(keys: ReadonlySet<string>): void {
+	/** Sets the members of the club whose copies of proofs count, and those who are `missing`, whose copies are made again. */
+	setKeepers(keys: ReadonlySet<string>, missing: ReadonlySet<string> = new Set()): void {
+		const hasChanged = missing.symmetricDifference(this.#missing).size > 0;
 		this.#keepers = keys;
+		this.#missing = missing;
+		if (hasChanged && this.#listed.some(isNeeded)) void this.list();
 	}
 
 	/** Records that a peer has stored a proof. */
@@ -199,7 +203,8 @@ export class ProofStore {
 
 	#wasCopyLost(hash: string): boolean {
 		const { authorOf, isForked } = this.options;
-		return this.receipts.wasLost(hash) || this.receipts.holdersOf(hash, authorOf(hash)).some(isForked);
+		const holders = this.receipts.holdersOf(hash, authorOf(hash));
+		return this.receipts.wasLost(hash) || holders.some((key) => isForked(key) || this.#missing.has(key));
 	}
 
 	/**
@@ -303,13 +308,14 @@ export class ProofStore {
 		const plan = await this.#planRetention();
 		const needed = this.#listed.filter(isNeeded);
 		const hashesOf = (proofs: readonly ListedProof[]): Set<string> => new Set(proofs.map(({ hash }) => hash));
+		const onlyHere = needed.filter(({ holders }) => holders.every((key) => this.#missing.has(key)));
 		const stored = {
 			hashes: hashesOf(this.#listed),
 			delivered: hashesOf(this.#listed.filter(({ isSent }) => isSent)),
 			promised: new Map(this.#listed.filter(isPromised).map(({ hash, exponent }) => [hash, exponent])),
 			neededAbove,
 			needed: new Map(needed.map(({ hash, exponent }) => [hash, exponent])),
-			uncopied: hashesOf(needed.filter(({ hash, holders }) => holders.length === 0 && this.#wasCopyLost(hash))),
+			uncopied: hashesOf(onlyHere.filter(({ hash }) => this.#wasCopyLost(hash))),
 			borrowed: hashesOf(this.#listed.filter(({ isBorrowed }) => isBorrowed)),
 			uploaded: this.#uploaded,
 			room: plan.room,
