@@ -52,9 +52,10 @@ export class BuiltInCard implements Device {
 	readonly #trials = new Map<number, Promise<void>>();
 
 	constructor(card: ChosenCard, { engine, kernel }: { engine: Engine; kernel: () => string }, emit: Emit) {
-		this.name = cardName(card);
+		// Another card may have taken over the number of a missing one.
+		this.name = card.absence && card.pciAddress ? `${cardName(card)} at ${card.pciAddress}` : cardName(card);
 		this.exponents = { min: CARD_EXPONENTS.min, max: card.maxExponent };
-		this.absence = card.absence;
+		this.absence = card.absence && `it is missing: ${card.absence.cause}; ${card.absence.remedy}`;
 		this.card = card;
 		this.engine = engine;
 		this.#kernel = kernel;
@@ -91,7 +92,10 @@ export class BuiltInCard implements Device {
 	tryOut(exponent: number): Promise<void> {
 		const trial = this.#square(exponent).catch((error: unknown) => {
 			this.#trials.delete(octaveOf(exponent));
-			throw error instanceof EngineError ? new GpuError(error.message) : error;
+			if (!(error instanceof EngineError)) throw error;
+
+			const absence = this.msPerIteration === undefined ? this.card.absence : undefined;
+			throw new GpuError(absence === undefined ? error.message : `${error.message}; ${absence.remedy}`);
 		});
 		this.#trials.set(octaveOf(exponent), trial);
 		return trial;

@@ -1,6 +1,6 @@
 // Finds the cards that the values of --gpu stand for. The data folder remembers them in cards.json, so that a card
 // that is missing at a later start becomes a failing device, and does not stop the other work.
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf, listOf } from "../common/loose-json.ts";
 import { exactChoice, matchingCards } from "../engine/card-choice.ts";
@@ -11,8 +11,8 @@ import { readTextSync } from "../platform/locked-files.ts";
 import { slurmJob } from "../platform/slurm.ts";
 
 export interface ChosenCard extends Card {
-	/** Why the card is missing, if it is. */
-	readonly absence?: string;
+	/** Why the card is missing, if it is, and how to forget it. */
+	readonly absence?: { readonly cause: string; readonly remedy: string };
 }
 
 export interface FoundCards {
@@ -29,11 +29,11 @@ export async function findCards(
 ): Promise<FoundCards> {
 	if (choices.length === 0) return { cards: [], remember: () => {} };
 
-	const file = join(options.dataDir, "cards.json");
+	const file = resolve(options.dataDir, "cards.json");
 	const known = { ...attempt(() => fieldsOf(JSON.parse(readTextSync(file))), {}) };
 	const listing = list(options);
 	const [earlier, found]: [Card[], Card[]] = [[], []];
-	let cause = `its driver does not list it; if it is gone for good, delete ${file}`;
+	let cause = "its driver does not list it";
 
 	for (const choice of choices) {
 		const stored = listOf(known[String(choice)]).filter(isCard);
@@ -56,8 +56,8 @@ export async function findCards(
 		return { cards: now, remember };
 	}
 
-	const missing = (card: Card): ChosenCard => ({ ...card, absence: `it is missing: ${cause}` });
-	const cards = before.map((card) => now.find((other) => isSameCard(card, other)) ?? missing(card));
+	const absence = { cause, remedy: `if the card is gone for good, delete ${file} and restart without it` };
+	const cards = before.map((card) => now.find((other) => isSameCard(card, other)) ?? { ...card, absence });
 	return { cards, remember: () => {} };
 }
 

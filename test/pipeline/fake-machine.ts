@@ -77,7 +77,7 @@ export class FakeMachine {
 				pciAddress: "0000:01:00.0",
 				part: number,
 				maxExponent,
-				...(health === "dead" && { absence: "gone" }),
+				...(health === "dead" && { absence: { cause: "gone", remedy: "forget it" } }),
 			}),
 		);
 		const startEngine = async ({ gpu }: EngineOptions): Promise<Engine> =>

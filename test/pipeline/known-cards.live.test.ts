@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type Card, type GpuChoice, GpuError } from "../../src/engine/engine.ts";
+import { type Card, type Engine, type GpuChoice, GpuError } from "../../src/engine/engine.ts";
+import { BuiltInCard } from "../../src/pipeline/built-in-card.ts";
 import { findCards } from "../../src/pipeline/known-cards.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
 import { fakeCard } from "./fake-machine.ts";
@@ -34,6 +35,19 @@ it.each<[string, GpuChoice[], Card[], Card[], string[]]>([
 
 	for (let restart = 0; restart < 2; restart++) expect(await start(dataDir, choices, after)).toEqual(expected);
 	expect(String(await start(dataDir, choices, before))).not.toContain(after.length > before.length ? "(A)" : "(");
+});
+
+it("tells a missing card from the twin that has its number now, and keeps saying how to forget it", async () => {
+	const dataDir = temporaryFolder();
+	await start(dataDir, [true], [A, { ...B, name: "A" }]);
+
+	const { cards } = await findCards([true], { dataDir }, async () => [{ ...B, name: "A", number: 0 }]);
+	const engine = { test: () => Promise.reject(new GpuError("no such card")) } as unknown as Engine;
+	const [missing, twin] = cards.map((card) => new BuiltInCard(card, { engine, kernel: () => "" }, () => {}));
+
+	expect([missing!.name, twin!.name]).toEqual([`card 0 (A) at ${A.pciAddress}`, "card 0 (A)"]);
+	await expect(missing!.tryOut(620_003)).rejects.toThrow(`delete ${join(dataDir, "cards.json")} and restart`);
+	await expect(twin!.tryOut(620_003)).rejects.toThrow(/^no such card$/);
 });
 
 it("refuses a choice that has never matched a card", async () => {

@@ -189,7 +189,7 @@ it("a confirmation goes before the processor's test while the card is dead, and 
 	expect(placesIn(machine)).toEqual([undefined, LARGE + 1]);
 
 	machine.devices[0]!.health = "healthy";
-	expect(machine.engine.pipeline.dispatcher.resume()).toEqual(["card 0 (Fake)"]);
+	expect(machine.engine.pipeline.dispatcher.resume()).toEqual(["card 0 (Fake) at 0000:01:00.0"]);
 	await pass(6);
 	expect(placesIn(machine)[0]).toBe(LARGE + 1);
 	expect(machine.engine.pipeline.dispatcher.warnings()).toEqual([]);
