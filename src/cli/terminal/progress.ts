@@ -79,9 +79,10 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		const label = labelOf(progress);
 		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));
 		const isOverdue = (progress.kind === "gcd" || progress.kind === "tuning") && progress.done > MAX_GUESSED_SHARE;
+		const isUnknown = "secondsToGo" in progress && progress.secondsToGo === 0;
 		const { isSettled } = estimate.check;
 		const times = [
-			...(isOverdue || !isSettled ? [] : [`${duration(secondsToGo)} to go`]),
+			...(isOverdue || isUnknown || !isSettled ? [] : [`${duration(secondsToGo)} to go`]),
 			...extra(isSettled ? secondsToGo : undefined),
 		];
 		if (progress.kind === "TF") {

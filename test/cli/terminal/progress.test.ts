@@ -33,6 +33,13 @@ describe("the progress line", () => {
 		expect(written).toEqual(["\r\u001B[KM160000103 gcd 50.00 %, 40 s to go", "\r\u001B[KM160000103 gcd 95.00 %"]);
 	});
 
+	it.each(["tuning", "waiting"] as const)("has no time left for %s without an estimate", (kind) => {
+		const written: string[] = [];
+		const line = progressLine({ stream: { isTTY: true, write: (text) => written.push(text) }, now: () => 0 });
+		line.show({ exponent: 160_000_103, kind, done: 0, secondsToGo: 0 });
+		expect(written).toEqual([`\r\u001B[KM160000103 ${kind} 0.00 %`]);
+	});
+
 	it("is updated in place on a terminal, cut at a comma to fit the width, and removed at the end", () => {
 		const written: string[] = [];
 		const line = progressLine({
