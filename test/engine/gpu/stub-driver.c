@@ -143,7 +143,7 @@ long clEnqueueNDRangeKernel(PARAMETERS) {
 	}
 	// The first half of a multiplication has no last kernel.
 	static int is_pending;
-	is_pending |= is_due && is("matrix");
+	is_pending |= b == begin_kernel && is_due && is("matrix");
 	if (b == end_kernel && is_pending) flip(a, matrix, 16 * 777 + 6, 16), is_pending = 0;
 	PASS(clEnqueueNDRangeKernel);
 }

@@ -84,7 +84,8 @@ describe("choosing a card", NEEDS_POCL, () => {
 	});
 });
 
-describe("choosing a number format", NEEDS_POCL, () => {
+// On a busy machine, PoCL compiles fixed point for minutes.
+describe("choosing a number format", { ...NEEDS_POCL, timeout: 900_000 }, () => {
 	const args = ["test", String(FIXED_POINT_EXPONENT), "--iterations", "100"];
 
 	test.for([

@@ -20,7 +20,7 @@ import { type Shape, wordsOf } from "../../../src/engine/gpu/shape.ts";
 import { fitsDevice, formatsOf, limitOf, SHAPES } from "../../../src/engine/gpu/shapes.ts";
 import { CARD_KERNELS, KERNEL_CHOICES, MAX_TRANSFORM_EXPONENT } from "../../../src/engine/limits.ts";
 import { BENCH_FLAGS } from "../../../src/engine/measure.ts";
-import { CHECKED_ROUND_OFF_LIMIT } from "../../../src/engine/squaring/squarer.ts";
+import { ROUND_OFF_LIMIT } from "../../../src/engine/squaring/squarer.ts";
 import { oneOf } from "../../../src/options/values.ts";
 import { referenceSquarer } from "./reference.ts";
 
@@ -62,7 +62,9 @@ function check(device: Device, shape: Shape): Outcome {
 
 		const roundOff = squarer.takeRoundOff();
 		if (!isRight) return { exponent, roundOff, failure: "differs from the processor" };
-		return { exponent, roundOff, failure: roundOff > CHECKED_ROUND_OFF_LIMIT ? "too much round-off" : undefined };
+
+		// A whole test has far more squarings, so these must stay below the stricter limit.
+		return { exponent, roundOff, failure: roundOff > ROUND_OFF_LIMIT ? "too much round-off" : undefined };
 	} catch (error) {
 		return { exponent, roundOff: 0, failure: (error as Error).message };
 	} finally {
