@@ -85,8 +85,8 @@ export class KernelQueue {
 		const [started, dueAt] = [clock.now(), this.#startedAt + this.#kernels * this.#msPerKernel];
 		while (!isDone(clock.now() - started)) {
 			const distanceMs = Math.abs(dueAt - clock.now());
-			if (distanceMs > SLEEPS_AWAKE * this.#shortestSleepMs)
-				clock.sleep(Math.min(POLL_MS.max, POLL_MS.min + distanceMs / 4));
+			const maySleep = distanceMs > SLEEPS_AWAKE * this.#shortestSleepMs;
+			if (maySleep) clock.sleep(Math.min(POLL_MS.max, POLL_MS.min + distanceMs / 4));
 		}
 
 		// An earlier batch may have ended a whole sleep before the host looked, which matters in a short run.
