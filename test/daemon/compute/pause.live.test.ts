@@ -82,8 +82,8 @@ it("a proof is verified only after the pause", async () => {
 	const verdicts = () => inputs.filter(({ type }) => type === "proof-checked");
 
 	await computation.pause();
-	computation.proofs.storePiece(name, 0, bytes.toString("base64url"));
-	computation.proofs.check(1_277, name);
+	computation.proofs.downloads.storePiece(name, 0, bytes.toString("base64url"));
+	computation.proofs.verifier.check(1_277, name);
 
 	// The engine serves its requests in order, so it would have finished a check before these.
 	for (let round = 0; round < 30; round++) await engine.verifyProof(file);
