@@ -11,6 +11,7 @@ import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { backoffDelay } from "../../common/backoff.ts";
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
@@ -47,7 +48,7 @@ const DISK_POLL_INTERVAL_MS = 1_000;
  * After a disk error, the retry delays double up to a limit that grows with the test: 8 s for small ones, 2 hours at
  * p = 160 million.
  */
-const FIRST_RETRY_MS = 1_000;
+const RETRY_MS = { min: 1_000, max: Number.POSITIVE_INFINITY };
 const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
 /**
@@ -163,10 +164,11 @@ export class Prover {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
-		let retryMs = FIRST_RETRY_MS;
+		let retries = 0;
 
 		// On a full disk, wait or lower the power. Retry after other errors, with exponential backoff.
 		for (;;) {
+			const retryMs = backoffDelay(retries, RETRY_MS);
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
 				return await retryAfterOutage(this.#context.dataDir, signal, () => this.#proveOnce(claim, isLastTry));
@@ -193,9 +195,8 @@ export class Prover {
 				}
 				if (isLastTry) return this.#log(`no proof in ${file}: ${error.message}`);
 
-				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot build the proof now, will retry: ${error.message}`);
+				if (retries++ === 0) this.#log(`cannot build the proof now, will retry: ${error.message}`);
 				await this.#sleep(retryMs);
-				retryMs *= 2;
 			}
 		}
 	}
