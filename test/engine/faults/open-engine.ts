@@ -18,7 +18,7 @@ const SCALED_DOWN: readonly Edit[] = [
 	["factoring/stage-two.ts", "CHECK_INTERVAL = 25_000", "CHECK_INTERVAL = 100"],
 	["saves/save-timer.ts", "MAX_SAVE_SHARE = 0.01", "MAX_SAVE_SHARE = 1"],
 	["proof/fermat-verdict.ts", "MAX_ROOT_PRIME = 2 ** 20", "MAX_ROOT_PRIME = 2 ** 10"],
-	["proof/prover.ts", "FIRST_RETRY_MS = 1_000", "FIRST_RETRY_MS = 1"],
+	["proof/prover.ts", "RETRY_MS = { min: 1_000,", "RETRY_MS = { min: 1,"],
 	["proof/prover.ts", "Math.max(8_000, exponent / 20)", "8"],
 ];
 
