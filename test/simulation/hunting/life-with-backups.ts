@@ -311,7 +311,13 @@ export class Life {
 
 		const readResults = (): string[] => {
 			using reader = new DatabaseReader(folder);
-			return [...reader.batches()].flatMap((batch) =>
+			// Another member's batches are of use only up to the first gap in their hash chain.
+			const counts = new Map<string, number>();
+			const usable = [...reader.batches()].filter(({ key, seq }) => {
+				counts.set(key, (counts.get(key) ?? 0) + 1);
+				return keys.has(key) || seq === counts.get(key);
+			});
+			return usable.flatMap((batch) =>
 				recordsOf(batch)
 					.filter((record) => !keys.has(batch.key) || !("isByProof" in record))
 					.map(({ exponent }) => `result ${keys.has(batch.key) ? "own" : batch.key} ${exponent}`),
