@@ -9,7 +9,7 @@ function interruptedAfterMs(share: number): number {
 	let realMs = 0;
 	const limit = new TimeLimit({ now: () => realMs, readUsage: () => ({ user: 1_000 * share * realMs, system: 0 }) });
 	limit.start(LIMIT_MS, "processor");
-	while (limit.interruptBuffer[0] === 0) realMs += 5;
+	while (limit.signalledBuffer() === undefined) realMs += 5;
 	return realMs;
 }
 
@@ -29,6 +29,21 @@ test.each([
 	let realMs = 0;
 	const limit = new TimeLimit({ now: () => realMs, readUsage: () => ({ user: 1_000 * share * realMs, system: 0 }) });
 	limit.start(10 * LIMIT_MS, "real");
-	while (limit.interruptBuffer[0] === 0) realMs += gapMs;
+	while (limit.signalledBuffer() === undefined) realMs += gapMs;
 	expect(realMs / gapMs).toBe(polls);
+});
+
+test("a signal waits until Pyodide has cleared it, but does not reach the next call", () => {
+	let realMs = 0;
+	const limit = new TimeLimit({ now: () => realMs });
+	limit.start(LIMIT_MS, "processor");
+	while (limit.signalledBuffer() === undefined) realMs += 5;
+	expect(limit.signalledBuffer()![0]).toBe(2);
+
+	limit.signalledBuffer()![0] = 0;
+	expect(limit.signalledBuffer()).toBeUndefined();
+
+	while (limit.signalledBuffer() === undefined) realMs += 5;
+	limit.start(LIMIT_MS, "processor");
+	expect(limit.signalledBuffer()).toBeUndefined();
 });

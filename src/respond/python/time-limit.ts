@@ -1,6 +1,6 @@
 // Interrupts a user's Python code when it exceeds its time limit, without a second thread. Pyodide polls element 0 of
 // an "interrupt buffer" for a signal number. That is meant to be shared memory, which a page that is opened from disk
-// cannot have, so here the element is a getter that reads the clock.
+// cannot have, so here the clock is read whenever Pyodide looks for the buffer.
 import { MAX_SLOWDOWN, type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;
@@ -32,10 +32,11 @@ export interface TimeLimitDependencies {
 export type Clock = "processor" | "real";
 
 export class TimeLimit {
-	readonly interruptBuffer = Object.defineProperty({}, 0, { get: () => this.#poll(), set: () => {} }) as Int32Array;
 	/** Whether the code has been interrupted since start(). */
 	isOver = false;
 	readonly #dependencies: TimeLimitDependencies;
+	/** Holds a signal until Pyodide clears it. */
+	readonly #buffer = new Int32Array(1);
 	#workClock: (() => number) | undefined;
 	#clock: Clock = "processor";
 	#remainingMs = Infinity;
@@ -52,21 +53,30 @@ export class TimeLimit {
 		this.#remainingMs = timeoutMs;
 		this.isOver = false;
 		this.#readAt = now();
+		this.#buffer[0] = 0;
 	}
 
-	/** Answers Pyodide's poll for a signal: SIGINT if the time is up, otherwise 0. */
-	#poll(): number {
+	/**
+	 * Returns the interrupt buffer if it holds a signal. Arithmetic on large integers polls millions of times a second,
+	 * so a getter for the element itself, which V8 does not optimize, would take most of its time.
+	 */
+	signalledBuffer(): Int32Array | undefined {
+		if (this.#buffer[0] === 0 && !this.#isInterruptDue()) return undefined;
+		return this.#buffer.fill(SIGINT);
+	}
+
+	#isInterruptDue(): boolean {
 		this.#remainingMs -= this.#elapsedMs();
 		if (!this.isOver) this.#dependencies.onBusy?.();
 
 		// After a MemoryError, an interrupt would name some later line.
 		const { memory } = this.#dependencies;
 		if (!this.isOver && memory?.isExceeded === true && !memory.isRefused) this.#remainingMs = 0;
-		if (this.#remainingMs > 0) return 0;
+		if (this.#remainingMs > 0) return false;
 
 		this.#remainingMs = REPEAT_AFTER_MS;
 		this.isOver = true;
-		return SIGINT;
+		return true;
 	}
 
 	#elapsedMs(): number {
