@@ -1,23 +1,36 @@
 // Solutions in many styles (judge/solutions/from-scratch/README.md). No correct one loses a mark or makes a node show
 // anything in red, and a mistake costs only the rules that it breaks.
-import { afterAll, expect, test } from "vitest";
+import { basename } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { guarded, readRespond } from "../../src/respond/respond-file.ts";
 import { violationsOf } from "../../src/teaching/exercise/expectations.ts";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { REQUIRED_RULES } from "../../src/teaching/exercise/rules.ts";
 import { adviceOf } from "../../src/teaching/grading/advice.ts";
 import { readSubmissionFile } from "../../src/teaching/grading/disk-submissions.ts";
-import { remarkOf } from "../../src/teaching/grading/report.ts";
+import { remarkOf, type Report } from "../../src/teaching/grading/report.ts";
+import type { Submission } from "../../src/teaching/grading/submissions.ts";
 import { Grader } from "../../src/teaching/grading/grader.ts";
 import type { Message } from "../../src/protocol/respond.ts";
 import { ModelNode } from "../../src/teaching/exercise/model-node.ts";
-import { solutionsIn } from "./from-scratch.ts";
+import { markEndless, withQuickTimeouts } from "./endless.ts";
+import { NEVER_RETURNS, solutionsIn } from "./from-scratch.ts";
 
 const grader = new Grader();
-afterAll(() => grader.close());
+/** Several tests look at the report on one file. */
+const reports = new Map<string, Report>();
+
+beforeAll(() => void vi.stubEnv("NODE_OPTIONS", withQuickTimeouts().NODE_OPTIONS));
+afterAll(async () => {
+	vi.unstubAllEnvs();
+	await grader.close();
+});
 
 async function grade(file: string) {
-	const report = await grader.grade(await readSubmissionFile(file));
+	const submission = (await readSubmissionFile(file)) as Submission;
+	const code = NEVER_RETURNS.test(basename(file)) ? markEndless(submission.code, submission.language) : submission.code;
+	const report = reports.get(file) ?? (await grader.grade({ ...submission, code }));
+	reports.set(file, report);
 	return { ...report, lost: REQUIRED_RULES.flatMap(({ id }) => (report.statuses[id] === "holds" ? [] : id)) };
 }
 

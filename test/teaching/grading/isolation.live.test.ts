@@ -6,6 +6,7 @@ import { SeededRandom } from "../../../src/simulation/random.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { markEndless, withQuickTimeouts } from "../endless.ts";
 import { QUICK_PYTHON } from "../quick-python.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { writeFolder } from "./handed-in.ts";
@@ -29,7 +30,10 @@ warnings.warn("harmless")`,
 function misbehaviours(folder: string): Record<string, string> {
 	const file = JSON.stringify(join(folder, "left"));
 	return {
-		"retry.py": "def respond(*args):\n    while True:\n        try: send_message_to(1)\n        except: pass",
+		"retry.py": markEndless(
+			"def respond(*args):\n    while True:\n        try: send_message_to(1)\n        except: pass",
+			"py",
+		),
 		"builtins.py": "import builtins\nbuiltins.left = 1\nbuiltins.sorted = None",
 		"library.py": "import fractions, sys\nfractions.left = sys.modules['left'] = 1",
 		"checker.py": "import gimps_node.node\ngimps_node.node.CONTAINERS.clear()",
@@ -63,7 +67,7 @@ const SAMPLE = new Set(["witness.py", "witness.js", "checker.py", "prototype.js"
 
 /** The rows by the names of their files. */
 async function judge(path: string): Promise<[string, object][]> {
-	const command = bed.run(["judge", "--json", path], { env: QUICK_PYTHON });
+	const command = bed.run(["judge", "--json", path], { env: withQuickTimeouts(QUICK_PYTHON) });
 	await command.ended;
 	// The line at which an endless loop is stopped is a matter of timing.
 	const output = command.stdout.replaceAll(/(line":|Line |line )\d+/g, "$10");

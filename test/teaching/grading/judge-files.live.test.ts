@@ -7,6 +7,7 @@ import { afterEach, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { starterOf } from "../../../src/teaching/exercise/starters.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { withQuickTimeouts } from "../endless.ts";
 import { QUICK_PYTHON } from "../quick-python.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
@@ -16,7 +17,7 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 async function judge(...args: readonly string[]) {
-	const command = bed.run(["judge", ...args], { env: QUICK_PYTHON });
+	const command = bed.run(["judge", ...args], { env: withQuickTimeouts(QUICK_PYTHON) });
 	const { code } = await command.ended;
 	return { code, stdout: command.stdout, stderr: command.stderr };
 }
@@ -45,7 +46,7 @@ test("a limit costs only one row or one bonus, and is named", { timeout: 300_000
 	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
 
 	// The limits are tested with V8's flags as users have them.
-	const command = bed.run(["judge", "--csv", folder]);
+	const command = bed.run(["judge", "--csv", folder], { env: withQuickTimeouts() });
 	const { code } = await command.ended;
 	const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
 	expect(code).toBe(1);

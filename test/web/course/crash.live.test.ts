@@ -7,6 +7,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
 import { solutionOf, startOf } from "../../../src/teaching/exercise/functions.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { skipFor } from "../../helpers/skip.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -83,7 +84,8 @@ describe("code that exhausts a heap of 96 MB", skipFor(noBrowser), () => {
 
 	test("spares the grading page", async () => {
 		const folder = bed.folder();
-		writeFileSync(join(folder, "a.js"), GREEDY);
+		// Each kind of call that never returns costs two crashes, and PRIMEs come in six kinds.
+		writeFileSync(join(folder, "a.js"), isFullSweep ? GREEDY : GREEDY.replace("PRIME", "PING"));
 		writeFileSync(join(folder, "b.js"), solutionOf("js"));
 		const { see } = await open(`${pathToFileURL(file).href}#grade`);
 		await page.getByLabel("Choose a folder").setInputFiles(folder);

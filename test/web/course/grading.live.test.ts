@@ -15,6 +15,10 @@ import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../../te
 import { accessibilityViolations, CHROMIUM, launch, noBrowser } from "../browser.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
+/** A file that hangs in this statement. Each kind of call that does so costs two time limits, so one kind is enough. */
+const hangingIn = (statement: string): string =>
+	`export default (_, { msg_type }) => { if (${isFullSweep} || msg_type === "PING") ${statement}; return []; };`;
+
 describe("grading in the page", skipFor(noBrowser), () => {
 	const bed = new TestBed();
 	const folder = bed.folder();
@@ -139,6 +143,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 	test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
 		const submissions = join(folder, "limits");
 		for (const [files] of AT_THE_LIMITS) writeFolder(submissions, files);
+		writeFolder(submissions, { "a.js": hangingIn("new Array(2 ** 31 - 1).fill(true)") });
 		const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
 		expect(gradesIn(await gradeInPage(submissions))).toEqual(expected);
 	});
@@ -171,7 +176,7 @@ raise Exception("has read it" if "SECRET" in str(seen) else "has read nothing")`
 			"2 opens.py": `raise Exception(open(${JSON.stringify(secret)}).read())`,
 			"3 patches.py": `import js, gimps_node.node\njs.fetch("${url}")\ngimps_node.node.Node.run = None\ndef respond(*args): pass`,
 			"4 patches.js": "Map.prototype.get = Array.prototype.every = () => true;",
-			"5 fills the memory.js": "export default () => { for (const all = []; ; ) all.push({ all }); };",
+			"5 fills the memory.js": hangingIn("for (const all = []; ; ) all.push({ all })"),
 			"6 correct.py": solutionOf("py"),
 			"7 correct.js": solutionOf("js"),
 		});

@@ -10,7 +10,8 @@ import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { RULES } from "../../../src/teaching/exercise/rules.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
-import { solutionsIn } from "../../teaching/from-scratch.ts";
+import { markEndless, QUICK_TIMEOUTS_IN_PAGE, withQuickTimeouts } from "../../teaching/endless.ts";
+import { NEVER_RETURNS, solutionsIn } from "../../teaching/from-scratch.ts";
 import { CHROMIUM, launch, noBrowser, openPage } from "../browser.ts";
 
 /** The solutions whose grade depends on a time limit or on the platform. The full sweep takes all that have one file. */
@@ -48,13 +49,14 @@ const endless = (["py", "js"] as const).flatMap((language) =>
 			language === "py"
 				? solutionOf("py").replace(/^def respond.*\n/m, `$&    if msg_type == PING:\n        ${loop}\n`)
 				: solutionOf("js").replace(/function respond\(\w+, (\w+)\) \{\n/, `$&if ($1.msg_type === "PING") ${loop}\n`);
-		return [`loop-${index}.${language}`, code] as const;
+		return [`loop-${index}.${language}`, markEndless(code, language)] as const;
 	}),
 );
 const solutions: (readonly [name: string, code: string, error?: string])[] = [
 	...[...solutionsIn("correct"), ...solutionsIn("wrong")]
 		.filter(([name, file]) => name === basename(file) && (isFullSweep || SENSITIVE.test(name)))
-		.map(([name, file]) => [name, readFileSync(file, "utf8")] as const),
+		.map(([name, file]) => [name, readFileSync(file, "utf8")] as const)
+		.map(([name, code]) => [name, NEVER_RETURNS.test(name) ? markEndless(code, name.slice(-2)) : code] as const),
 	...endless,
 	...ADDED_LINES.map(
 		([line, error], index) => [`added-${index}.js`, `\n\n${line}\n${solutionOf("js")}`, error] as const,
@@ -77,7 +79,7 @@ test("the exercise page, the grading page and judge give the same rules", { time
 		);
 	const errorsIn = (csv: string) =>
 		csvParse(csv.trimStart()).flatMap(({ file, remark }) => (file!.includes("added-") ? remark! : []));
-	const judge = bed.run(["judge", "--csv", "--layout", "files", folder]);
+	const judge = bed.run(["judge", "--csv", "--layout", "files", folder], { env: withQuickTimeouts() });
 	await judge.ended;
 	const judged = rulesIn(judge.stdout);
 	expect(Object.keys(judged)).toHaveLength(solutions.length);
@@ -88,6 +90,8 @@ test("the exercise page, the grading page and judge give the same rules", { time
 	}
 
 	const { page } = await openPage(browser, `${pathToFileURL(html).href}#exercise`);
+	await page.addInitScript(QUICK_TIMEOUTS_IN_PAGE);
+	await page.reload();
 	const errors: string[] = [];
 	for (const [name, code, error] of solutions) {
 		await page.getByRole("button", { name: name.endsWith(".py") ? "Python" : "JavaScript" }).click();

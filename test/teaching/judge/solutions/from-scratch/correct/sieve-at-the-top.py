@@ -1,4 +1,4 @@
-N = 1_500_000
+N = 300_000
 sieve = [True] * N
 for i in range(2, N):
     if sieve[i]:
