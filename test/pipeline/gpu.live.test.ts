@@ -8,7 +8,7 @@ import { createEngine } from "../../src/engine/create-engine.ts";
 import type { Emit } from "../../src/pipeline/events.ts";
 import { findCards } from "../../src/pipeline/known-cards.ts";
 import { createPipeline } from "../../src/pipeline/pipeline.ts";
-import { NEEDS_POCL, POCL, stubDriver } from "../engine/gpu/drivers.ts";
+import { FACTOR, FACTORED, FIRST, NEEDS_POCL, POCL, SECOND, stubDriver } from "../engine/gpu/drivers.ts";
 import { temporaryFolder } from "../helpers/clean-up.ts";
 import type { DaemonProcess } from "../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../helpers/fast-timers.ts";
@@ -18,10 +18,6 @@ import type { TestBed } from "../helpers/test-bed.ts";
 import { test } from "../helpers/test-with-bed.ts";
 import { until } from "../helpers/until.ts";
 
-/** Neighbours in the search, for which a card has two lengths, and a node finds no factor. */
-const [FIRST, SECOND] = [619_979, 619_981];
-/** Its factor 2kp + 1 has the prime k = 2477, so only stage 2 finds it. */
-const [FACTORED, FACTOR] = [621_043, "3076647023"];
 /** Squarings that are left: too many for the card to finish them while a test acts on its node, and only a few. */
 const [MANY, FEW] = [50_000, 3_000];
 /** The check of such a proof is short. Its residues also serve the usual power, 6. */
@@ -110,19 +106,22 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 				`${String(worktype)} ${String(exponent)}`,
 				{ res2048, factors, proof, sha3 },
 			]);
-			return { claims: Object.fromEntries(claims), stderr };
+			const proved = results.find(({ exponent, worktype }) => exponent === FIRST && worktype === "PRP-3");
+			return { claims: Object.fromEntries(claims), proved, stderr };
 		};
 
 		const [onCard, onProcessor] = await Promise.all([run(["--gpu", "0", "--workers", "0"]), run(["--nice", "0"])]);
 		expect(onCard.claims).toEqual(onProcessor.claims);
-		expect(onCard.claims).toMatchObject({
-			[`PRP-3 ${FIRST}`]: { proof: { power: 6 } },
-			[`P-1 ${FACTORED}`]: { factors: [FACTOR] },
+		expect(onCard.proved).toMatchObject({
+			proof: { power: 6, md5: expect.any(String) },
+			"fft-length": 36 * 1024,
+			"error-code": "00000000",
 		});
+		expect(onCard.claims).toMatchObject({ [`P-1 ${FACTORED}`]: { factors: [FACTOR] } });
 		expect(Object.keys(onCard.claims)).toHaveLength(5);
 		expect(onCard.stderr).toMatch(/^card 0 .* ms per squaring .* with opencl-doubles$/m);
 		expect(onCard.stderr).toMatch(/M9697 runs on the processor/);
-		expect(onCard.stderr).not.toContain("paused");
+		expect(onCard.stderr).not.toMatch(/paused|rolling back|now uses|no second length/);
 	});
 
 	test("a node loses nothing, and exchanges proofs with a node without a card", async ({ bed }) => {

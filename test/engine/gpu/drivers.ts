@@ -14,10 +14,18 @@ export const NEEDS_POCL = skipIf(!existsSync(POCL_FILE), "needs PoCL: install po
 export const POCL = {
 	OCL_ICD_VENDORS: POCL_FILE,
 	POCL_MAX_PTHREAD_COUNT: "1",
+	// The default method compiles for longer, and its code is no faster.
+	POCL_WORK_GROUP_METHOD: "loops",
 	POCL_CACHE_DIR: `${ROOT}node_modules/.cache/pocl`,
 };
 
-/** The largest prime that the shortest fixed-point shape takes. Each other exponent would cost PoCL a compilation. */
+// PoCL compiles for many seconds for each exponent and length, and keeps the result. So the tests share these exponents.
+
+/** Neighbours in the search, for which a card has the lengths 36K and 40K, and a node finds no factor. */
+export const [FIRST, SECOND] = [619_979, 619_981];
+/** Its factor 2kp + 1 has the prime k = 2477, so only stage 2 finds it. */
+export const [FACTORED, FACTOR] = [621_043, "3076647023"];
+/** The largest prime that the shortest fixed-point shape takes. */
 export const FIXED_POINT_EXPONENT = 858_113;
 
 let stubFolder = "";

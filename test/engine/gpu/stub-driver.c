@@ -98,7 +98,7 @@ long clCreateCommandQueue(PARAMETERS) {
 }
 
 long clCreateBuffer(PARAMETERS) {
-	if (is("full") && c > 300000) return *(int *)e = -4, 0;
+	if (is("full") && c > 250000) return *(int *)e = -4, 0;
 	PASS(clCreateBuffer);
 }
 

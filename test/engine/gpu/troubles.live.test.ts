@@ -6,9 +6,9 @@ import { CLI } from "../../helpers/daemon-process.ts";
 import { skipIf } from "../../helpers/skip.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
 import { test } from "../../helpers/test-with-bed.ts";
-import { FIXED_POINT_EXPONENT, NEEDS_POCL, POCL, stubDriver } from "./drivers.ts";
+import { FIRST, FIXED_POINT_EXPONENT, NEEDS_POCL, POCL, stubDriver } from "./drivers.ts";
 
-const TEST = ["test", "756839", "--iterations", "600"];
+const TEST = ["test", String(FIRST), "--iterations", "600"];
 
 async function run(bed: TestBed, args: string[], env: Record<string, string> = {}) {
 	const command = bed.run(args, { env: { ...env, GIMPS_NODE_DATA_DIR: bed.folder() } });
@@ -152,7 +152,7 @@ describe("each trouble gets one line with its remedy", NEEDS_POCL, () => {
 		["queue", /card 0 .* cannot be opened \(error -6 .* render and video.*does not support the card/],
 		["full", /card 0 .* has too little free memory .*end other programs/],
 		["compiler", /card 0 .* cannot compile the kernels \(.*error.*\): update its driver/],
-		["wrong", /card 0 .* has failed the self-test with 40960 words: update its driver/],
+		["wrong", /card 0 .* has failed the self-test with 36864 words: update its driver/],
 		["vanish", /card 0 .* has stopped working \(error -5 .*reload its driver/],
 		["crash", /died 5 times, SIGABRT: update or reload the driver of card 0/],
 		["abort-on-load", /died 5 times, SIGABRT: update or reload the driver of the graphics card/],
@@ -208,8 +208,8 @@ describe.each(["prp", "ll"])("a flipped bit in a test of type %s", NEEDS_POCL, (
 
 		expect([code, stdout]).toEqual([1, ""]);
 		expect(stderr.match(/rolling back to .*/g)).toEqual([
+			"rolling back to 0 with opencl-doubles, length 36864",
 			"rolling back to 0 with opencl-doubles, length 40960",
-			"rolling back to 0 with opencl-doubles, length 45056",
 		]);
 		expect(stderr).toMatch(/3 errors in a row: card 0 .* does not compute reliably/);
 	});
