@@ -14,7 +14,7 @@ export const NEEDS_POCL = skipIf(!existsSync(POCL_FILE), "needs PoCL: install po
 export const POCL = {
 	OCL_ICD_VENDORS: POCL_FILE,
 	POCL_MAX_PTHREAD_COUNT: "1",
-	// The default method compiles for longer, and its code is no faster.
+	// The default method compiles for half as long again, and squares no faster with doubles.
 	POCL_WORK_GROUP_METHOD: "loops",
 	POCL_CACHE_DIR: `${ROOT}node_modules/.cache/pocl`,
 };
