@@ -3,7 +3,7 @@
 // verify such a proof). Each prints its result as a GIMPS JSON line on stdout, and progress on stderr. All but verify
 // write save files, from which the same command resumes after an interruption.
 import { plainExponent } from "../../common/parsers.ts";
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
 import { chooseDataDir, type DataDirChoice } from "../../control/host-folder.ts";
@@ -23,8 +23,8 @@ import type {
 	WorkOptions,
 } from "../../engine/engine.ts";
 import { cardName } from "../../engine/card-choice.ts";
-import { defaultPower, residueFolder } from "../../engine/proof-power.ts";
-import { hasBegun, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
+import { defaultPower } from "../../engine/proof-power.ts";
+import { hasBegun, hasBegunProof, hasBegunVerification, hasSave } from "../../engine/saved-work.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import * as limits from "../../engine/limits.ts";
@@ -143,8 +143,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		}
 
 		// A test that has begun with a proof keeps it, even if --type is omitted.
-		const hasProof =
-			kind === "PRP" && interim === undefined && (type !== null || existsSync(residueFolder(dataDir, exponent)));
+		const hasProof = kind === "PRP" && interim === undefined && (type !== null || hasBegunProof(dataDir, exponent));
 		if (!hasProof) {
 			const reason = "only a complete test with --type prp can have a proof";
 			if ((config["proof-power"] ?? 0) > 0) throw new UsageError(`--proof-power: ${reason}`);

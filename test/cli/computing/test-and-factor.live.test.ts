@@ -77,6 +77,8 @@ describe("the commands test and factor", () => {
 		["1257787", [], "prp", false],
 		["1257827", ["--type", "ll"], "ll", false],
 		["1257829", ["--type", "prp", "--proof-power", "12"], "prp", true],
+		// This one is interrupted long before its first residue.
+		["1257853", ["--type", "prp", "--proof-power", "5"], "prp", true],
 	])(
 		"saves a test of %s %j when interrupted, and continues it without --type",
 		async (exponent, type, kind, hasProof) => {
