@@ -26,6 +26,8 @@ interface Rerun {
 	readonly stoppedKinds: readonly string[];
 	/** The first timeout that is a mistake. The student sees it in place of the simulation. */
 	readonly hang: Hang | null;
+	/** How often in a row the worker has gone silent outside the student's code. */
+	readonly silences?: number;
 }
 
 interface Run extends Rerun {
@@ -41,6 +43,8 @@ interface Run extends Rerun {
 }
 
 const MAX_SILENCE_MS = 2_000;
+/** A rerun can go silent through no fault of its own, if the worker before it crashes the process that they share. */
+const MAX_SILENCES = 2;
 /**
  * The run time after which a run is abandoned if the student has edited the code again. Python gets longer, because
  * abandoning a run means restarting the interpreter, which is slow.
@@ -75,9 +79,9 @@ export class Runner {
 	}
 
 	async #start(attempt: Attempt, rerun?: Rerun): Promise<void> {
-		const { stoppedKinds = [], hang = null } = rerun ?? {};
+		const { stoppedKinds = [], hang = null, silences = 0 } = rerun ?? {};
 		const isTraced = rerun !== undefined;
-		const run: Run = { attempt, isTraced, stoppedKinds, hang, startedAt: null, openCall: null };
+		const run: Run = { attempt, isTraced, stoppedKinds, hang, silences, startedAt: null, openCall: null };
 		this.#current = run;
 		this.#waiting = null;
 
@@ -134,7 +138,10 @@ export class Runner {
 		if (run === null) return;
 
 		const isInCode = run.isTraced ? run.openCall !== null : run.startedAt !== null;
+		const { attempt, isTraced, silences = 0 } = run;
+		const mayRepeat = isTraced && silences < MAX_SILENCES && this.#waiting === null;
 		if (isInCode) this.#handleHang(run, { type: "hang", call: run.openCall?.call ?? null, line: null, printed: [] });
+		else if (mayRepeat) void this.#start(attempt, { ...run, silences: silences + 1 });
 		else this.#finish({ type: "page-error", reason: "The simulation timed out" });
 	}
 
