@@ -16,9 +16,14 @@ export const READ_TURN_MS = 8;
 export const READ_SLICE_MS = 1;
 /**
  * How many lines are processed between two looks at the clock. Reading the clock costs a thirtieth as much as
- * processing a line, and even 16 expensive lines take only a few milliseconds.
+ * processing a short line.
  */
 export const LINES_BETWEEN_CLOCK_READS = 16;
+/**
+ * After a link has delivered this much at once, the clock is read after every line, since a long one can take
+ * milliseconds. Node accepts only one connection per turn, so long turns would keep new peers waiting.
+ */
+const LARGE_READ_BYTES = 8_192;
 
 /**
  * After reading, links with heavy traffic pause for this multiple of the time spent reading. That allows 1 ms of
@@ -235,10 +240,12 @@ function isLight(reader: Reader, nowMs: number): boolean {
 }
 
 function readUntil(reader: Reader, endMs: number): { readonly lines: number; readonly isDrained: boolean } {
+	const largeFrom = reader.bytesRead + LARGE_READ_BYTES;
 	let lines = 0;
 	while (reader.readLine()) {
 		lines++;
-		if (lines % LINES_BETWEEN_CLOCK_READS === 0 && performance.now() >= endMs) return { lines, isDrained: false };
+		const readsClock = lines % LINES_BETWEEN_CLOCK_READS === 0 || reader.bytesRead >= largeFrom;
+		if (readsClock && performance.now() >= endMs) return { lines, isDrained: false };
 	}
 	return { lines, isDrained: true };
 }

@@ -100,6 +100,15 @@ describe("a transport", () => {
 		}
 	});
 
+	it("spends no more than a turn and a line on a new peer with long, expensive lines", async () => {
+		const sender = connect();
+		sender.msPerLine = READ_TURN_MS / 2;
+		sender.stream.push(`${"x".repeat(2_000)}\n`.repeat(LINES_BETWEEN_CLOCK_READS));
+
+		while (sender.lines === 0) await new Promise<void>((resolve) => process.nextTick(resolve));
+		expect(timeOf([sender])).toBeLessThanOrEqual(READ_TURN_MS + sender.msPerLine);
+	});
+
 	it("counts a stream of single bytes as a flood", async () => {
 		const trickler = connect();
 		advance(2 * LIGHT_WINDOW_MS);

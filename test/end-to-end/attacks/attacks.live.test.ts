@@ -2,7 +2,7 @@
 // honest peers.
 import { describe, expect, test, type TestContext } from "vitest";
 import { AttackLab, PORT } from "../../helpers/attack-lab.ts";
-import { formatMeasurement, EXPENSIVE_EXPONENTS, measureUnderFlood } from "../../helpers/flood.ts";
+import { EXPENSIVE_EXPONENTS, measureUnderFlood } from "../../helpers/flood.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { labSkipReason } from "../../helpers/network-lab.ts";
 import { until } from "../../helpers/until.ts";
@@ -110,13 +110,8 @@ const offend = (left) => {
 };
 offend(3);`;
 
-/** `npm run benchmark -- flood` measures all kinds of floods. */
+/** `npm run benchmark -- flood` measures the delays under all kinds. test/net/fairness limits them in virtual time. */
 const FLOODS = ["PING", "junk", "HAVE"] as const;
-/**
- * The limit for the 90th percentile of the response times. The goal is 250 ms; the rest is for a
- * machine that is busy or suspended for a second.
- */
-const ANSWERED_WITHIN_MS = 1_000;
 /** The goal is 200 MB. */
 const MAX_MEMORY_BYTES = 230e6;
 
@@ -194,7 +189,7 @@ describe("an attack", skipFor(skipReason), () => {
 		expect([...attackers, found].flatMap(({ reports }) => reports.filter(({ closed }) => closed === true))).toEqual([]);
 	});
 
-	// This test runs alone, and so keeps the concurrent attacks above apart from the floods, whose delays are measured.
+	// This test runs alone, and so keeps the concurrent attacks above apart from the floods, which would starve them.
 	test("by announced addresses does not make a node connect to its own services, and does not penalise the named nodes", async (context) => {
 		const lab = await openLab(context, ["node", "attacker", "web"]);
 		lab.name("elsewhere.example", "127.0.0.1");
@@ -237,13 +232,11 @@ describe("an attack", skipFor(skipReason), () => {
 	});
 
 	test.concurrent.for(FLOODS)(
-		"by a flood of %s on a hundred links does not delay the answers for honest peers",
+		"by a flood of %s on a hundred links leaves no PING of an honest peer unanswered, and does not fill the memory",
 		async (kind, context) => {
 			const lab = await openLab(context, ["node"]);
 			const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5"]);
 			const measurement = await measureUnderFlood(lab, node.pid, kind);
-			process.stderr.write(formatMeasurement(kind, measurement));
-			expect(measurement.p90Ms).toBeLessThan(ANSWERED_WITHIN_MS);
 			expect(measurement.maxBytes).toBeLessThan(MAX_MEMORY_BYTES);
 			expect(Object.keys((await lab.state("node")).peers)).toContain("6001");
 		},
