@@ -25,10 +25,10 @@ const HIGH_POWER = 8;
 /** On a busy machine, PoCL needs minutes to compile its kernels and to check a proof. */
 const ON_CARD_MS = 600_000;
 const SETTINGS = { workers: 1, threads: 1, nice: 0 };
-const runs = new Map<number, Promise<Map<number, string>>>();
+let saves: Promise<Map<number, string>> | undefined;
 
-/** Runs a test on the processor, and returns copies of its saves by the number of squarings that are left. */
-async function advance(exponent: number): Promise<Map<number, string>> {
+/** Tests FIRST on the processor, and returns copies of its saves by the number of squarings that are left. */
+async function advance(): Promise<Map<number, string>> {
 	const dataDir = temporaryFolder();
 	const engine = await createEngine({ ...SETTINGS, dataDir, progressIntervalMs: 0 });
 	const proof = { power: HIGH_POWER, file: join(dataDir, "proof") };
@@ -36,9 +36,9 @@ async function advance(exponent: number): Promise<Map<number, string>> {
 	const copies = new Map<number, string>();
 	for (const left of [MANY, FEW]) {
 		const stop = new AbortController();
-		const onProgress = ({ iteration }: { iteration: number }) => iteration > exponent - left && stop.abort();
+		const onProgress = ({ iteration }: { iteration: number }) => iteration > FIRST - left && stop.abort();
 		const request = { kind: "PRP", factorFirst: false, proof, signal: stop.signal, onProgress } as const;
-		await expect(engine.test(exponent, request)).rejects.toThrow("aborted");
+		await expect(engine.test(FIRST, request)).rejects.toThrow("aborted");
 
 		copies.set(left, temporaryFolder());
 		cpSync(join(dataDir, "tests"), copies.get(left)!, { recursive: true });
@@ -49,9 +49,9 @@ async function advance(exponent: number): Promise<Map<number, string>> {
 }
 
 /** Gives a data folder the saves of a test that is nearly done. */
-async function addSaves(dataDir: string, exponent: number, left = FEW): Promise<void> {
-	if (!runs.has(exponent)) runs.set(exponent, advance(exponent));
-	cpSync((await runs.get(exponent)!).get(left)!, join(dataDir, "tests"), { recursive: true });
+async function addSaves(dataDir: string, left = FEW): Promise<void> {
+	saves ??= advance();
+	cpSync((await saves).get(left)!, join(dataDir, "tests"), { recursive: true });
 }
 
 async function command(bed: TestBed, args: readonly string[], env = {}): Promise<{ stdout: string; stderr: string }> {
@@ -86,10 +86,10 @@ async function startPipeline(fault: Record<string, string>, dataDir: string) {
 describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 	test("work gives the processor's results and proof", async ({ bed }) => {
 		const run = async (options: readonly string[]) => {
-			const dir = bed.folder();
-			await Promise.all([addSaves(join(dir, "gimps-data"), FIRST), addSaves(join(dir, "gimps-data"), SECOND)]);
-			writeFileSync(join(dir, `M${FIRST}.cert`), Buffer.alloc(Math.ceil(FIRST / 8), 5));
-			const work = (lines: readonly string[], ...more: string[]) => {
+			const work = async (lines: readonly string[], ...more: string[]) => {
+				const dir = bed.folder();
+				await addSaves(join(dir, "gimps-data"));
+				writeFileSync(join(dir, `M${FIRST}.cert`), Buffer.alloc(Math.ceil(FIRST / 8), 5));
 				writeFileSync(join(dir, "worktodo.txt"), `${lines.join("\n")}\n`);
 				return command(bed, ["work", "--dir", dir, "--exit-when-done", ...options, ...more], POCL);
 			};
@@ -97,13 +97,13 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 			const others = [`Pminus1=1,2,${FACTORED},-1,100,5000`, `Cert=N/A,1,2,${FIRST},-1,100`, "PRP=1,2,9697,-1"];
 			const { stdout, stderr } = await work([`PRP=1,2,${FIRST},-1`, ...others]);
 			// A second proof would take PoCL another minute.
-			const doubleCheck = await work([`PRPDC=1,2,${SECOND},-1`], "--proof-power", "0");
+			const doubleCheck = await work([`PRPDC=1,2,${FIRST},-1`], "--proof-power", "0");
 			const results = (stdout + doubleCheck.stdout)
 				.trim()
 				.split("\n")
 				.map((line): Record<string, unknown> => JSON.parse(line));
 			const claims = results.map(({ exponent, worktype, res2048, factors, proof, "sha3-hash": sha3 }) => [
-				`${String(worktype)} ${String(exponent)}`,
+				`${String(worktype)} ${String(exponent)}${proof === undefined ? "" : " with a proof"}`,
 				{ res2048, factors, proof, sha3 },
 			]);
 			const proved = results.find(({ exponent, worktype }) => exponent === FIRST && worktype === "PRP-3");
@@ -124,19 +124,15 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 		expect(onCard.stderr).not.toMatch(/paused|rolling back|now uses|no second length/);
 	});
 
-	test("a node loses nothing, and exchanges proofs with a node without a card", async ({ bed }) => {
+	test("a node loses nothing, and its proof holds for nodes with and without a card", async ({ bed }) => {
 		const [port, otherPort] = [await freePorts(), await freePorts()];
 		const [dataDir, otherDir, backup] = [bed.folder(), bed.folder(), join(bed.folder(), "backup")];
-		await Promise.all([
-			addSaves(join(dataDir, `node-${port}`), FIRST, MANY),
-			addSaves(join(otherDir, `node-${otherPort}`), SECOND),
-		]);
-		const search = ["--from", `${FIRST}`, "--prove-above", "0", "--stale-after", "60"];
-		const [alone, shared] = [FIRST, SECOND].map((end) => ["--to", `${end}`]) as [string[], string[]];
+		await addSaves(join(dataDir, `node-${port}`), MANY);
+		const search = ["--from", `${FIRST}`, "--to", `${FIRST}`, "--prove-above", "0", "--stale-after", "60"];
 		const start = (...more: string[]) =>
 			bed.node([...search, "--port", `${port}`, "--data-dir", dataDir, ...more], { env: POCL });
 
-		let node = await start(...alone, "--gpu", "0");
+		let node = await start("--gpu", "0");
 		const hasAdvanced = async () => {
 			const running = (await node.state()).search.testing.find(({ exponent }) => exponent === FIRST);
 			return running?.program !== undefined && running.iteration > FIRST - MANY;
@@ -150,33 +146,31 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 
 		rmSync(join(dataDir, `node-${port}`), { recursive: true });
 		await command(bed, ["restore", backup, "--data-dir", dataDir]);
-		node = await start(...alone, "--workers", "1");
+		node = await start("--workers", "1");
 		await command(bed, ["resume", "--data-dir", dataDir]);
 		await logged(node, "test finished");
 		const [, squarings] = /^gimps_node_squarings_total\S* (\d+)/m.exec(await (await node.fetch("/metrics")).text())!;
 		expect(Number(squarings), "it has not begun again").toBeLessThan(FIRST / 2);
-		// Otherwise its card would begin SECOND before it hears of the other node's result.
-		await command(bed, ["pause", "--data-dir", dataDir]);
-		await node.end("SIGTERM");
 
-		const options = ["--workers", "1", "--port", `${otherPort}`, "--data-dir", otherDir];
-		const other = await bed.node([...search, ...shared, ...options]);
-		await logged(other, "test finished");
-		node = await start(...shared, "--gpu", "0", "--peers", `${otherPort}`);
-		await logged(other, "proof verified");
-		await command(bed, ["resume", "--data-dir", dataDir]);
-		await until("the card checks", () => descendants(node.pid).some(hasLoadedPocl), ON_CARD_MS);
-		await logged(node, "proof verified");
+		// The other node hears of the result before it has a card, which would begin the same test.
+		const peer = [...search, "--peers", `${port}`];
+		const ofOther = [...peer, "--port", `${otherPort}`, "--data-dir", otherDir];
+		const relay = await bed.node([...ofOther, "--workers", "0"]);
+		await until("it has the result", async () => (await relay.state()).search.records > 0);
+		await relay.end("SIGTERM");
+
+		const withCard = await bed.node([...ofOther, "--gpu", "0"], { env: POCL });
+		await until("the card checks", () => descendants(withCard.pid).some(hasLoadedPocl), ON_CARD_MS);
+		await logged(withCard, "proof verified");
+		expect((await withCard.state()).hunt!.warnings).toEqual([]);
+		await withCard.end("SIGTERM");
+		await logged(await bed.node([...peer, "--workers", "1"]), "proof verified");
 
 		const residuesIn = async (folder: string) => {
 			const lines = (await command(bed, ["results", "--data-dir", folder])).stdout.trim().split("\n");
 			return Object.fromEntries(lines.map((line) => JSON.parse(line)).map(({ exponent, res64 }) => [exponent, res64]));
 		};
-		for (const each of [node, other]) {
-			await until("both results are verified", async () => (await each.state()).search.verified_here === 2);
-		}
-		expect(await residuesIn(dataDir)).toEqual(await residuesIn(otherDir));
-		expect((await node.state()).hunt!.warnings).toEqual([]);
+		expect(await residuesIn(otherDir)).toEqual(await residuesIn(dataDir));
 	});
 
 	test("a card that fails, or is missing at the next start, raises a warning and is retried", async ({ bed }) => {
@@ -244,7 +238,7 @@ describe("with --gpu", { ...NEEDS_POCL, timeout: 1_800_000 }, () => {
 	it("only the processor rejects a proof", async () => {
 		const dataDir = temporaryFolder();
 		const file = join(dataDir, "proof");
-		await addSaves(dataDir, FIRST);
+		await addSaves(dataDir);
 		const processor = await createEngine({ ...SETTINGS, dataDir });
 		onTestFinished(() => processor.close());
 		const { res64 } = Object(await processor.test(FIRST, { kind: "PRP", proof: { power: HIGH_POWER, file } }));

@@ -63,10 +63,10 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it("that hangs is replaced by test", async () => {
-		const command = bed.run(["test", "216091", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "110503", "--data-dir", bed.folder()]);
 		const worker = await hangWorkerOf(command);
 
-		await command.printed("compute process has stopped responding while testing M216091");
+		await command.printed("compute process has stopped responding while testing M110503");
 		expect((await command.ended).code).toBe(0);
 		expect(command.stdout).toMatch(/is prime|"status":"P"/);
 		expect(isAlive(worker)).toBe(false);
@@ -144,7 +144,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	});
 
 	it.for(["fg", "kill -CONT"])("is told from one whose whole program is suspended until %s", async (how) => {
-		const command = bed.run(["test", "216091", "--data-dir", bed.folder()]);
+		const command = bed.run(["test", "110503", "--data-dir", bed.folder()]);
 		await workersOf(command);
 		const resume = await suspend(command.pid);
 		await sleep(1_000 * (HANG_LIMITS.idleSeconds + 5));

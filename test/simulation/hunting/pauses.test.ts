@@ -7,8 +7,9 @@ import { DAY_MS } from "../../../src/search/limits.ts";
 import { seedsOf } from "../seeds.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";
 
-/** Long enough to amortize the ten or so extra checks with which a new club's members come to trust each other. */
-const DAYS = 120;
+const DAYS = 45;
+/** Earlier proofs are not counted: a new club's members come to trust each other through ten or so extra checks. */
+const TRUSTED_AFTER_MS = 15 * DAY_MS;
 
 function workPerProof(seed: number, spreadHours: number, pauseHours = 10) {
 	const world = new Volunteers(seed);
@@ -26,12 +27,18 @@ function workPerProof(seed: number, spreadHours: number, pauseHours = 10) {
 		}
 	}
 
-	world.run(DAYS * DAY_MS);
+	const countDownloads = (): number => sum(machines.map(({ downloads }) => downloads));
+	world.run(TRUSTED_AFTER_MS);
+	const earlyDownloads = countDownloads();
+	world.run(DAYS * DAY_MS - TRUSTED_AFTER_MS);
+
 	const checked = machines.flatMap((machine) => machine.checked.map(({ exponent }) => exponent));
 	const tested = machines.flatMap((machine) => machine.tested);
+	const counted = new Set(tested.filter(({ at }) => at >= TRUSTED_AFTER_MS).map(({ exponent }) => exponent));
+	const checks = checked.filter((exponent) => counted.has(exponent));
 	return {
-		downloads: sum(machines.map(({ downloads }) => downloads)) / tested.length,
-		checks: checked.length / new Set(checked).size,
+		downloads: (countDownloads() - earlyDownloads) / counted.size,
+		checks: checks.length / new Set(checks).size,
 		overdue: tested.filter(({ exponent, at }) => at < clock.now - 2 * DAY_MS && !checked.includes(exponent)),
 	};
 }
