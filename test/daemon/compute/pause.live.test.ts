@@ -11,7 +11,7 @@ import { readConfig } from "../../../src/options/reading.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
 
-const EXPONENT = 756_839;
+const EXPONENT = 216_091;
 
 const bed = new TestBed();
 afterEach(() => bed.close());
