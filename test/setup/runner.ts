@@ -5,6 +5,7 @@
 // - Tests that share what a beforeAll() has started keep their order under --sequence.shuffle.
 // - No process or temporary folder outlives its file.
 // - Each file reports its CPU time.
+// - A spare worker waits for an idle processor.
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { configureGlobal } from "fast-check";
@@ -12,6 +13,7 @@ import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner,
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { cleanUp } from "../helpers/clean-up.ts";
 import { SEED } from "../helpers/seed.ts";
+import { awaitTurn } from "./spare-workers.ts";
 
 declare module "vitest" {
 	interface TaskMeta {
@@ -51,7 +53,7 @@ export default class Runner extends TestRunner {
 	}
 
 	/** Vitest reports the tests before it calls a subclass's onCollected(), so this wraps its own. */
-	onBeforeCollect(this: VitestTestRunner): void {
+	onBeforeCollect(this: VitestTestRunner): Promise<void> {
 		const report = this.onCollected!.bind(this);
 		this.onCollected = (files) => {
 			for (const file of files) file.tasks = selected(file.tasks);
@@ -59,6 +61,7 @@ export default class Runner extends TestRunner {
 			this.config.passWithNoTests = files.every(({ mode }) => mode === "skip");
 			return report(files);
 		};
+		return awaitTurn();
 	}
 }
 
