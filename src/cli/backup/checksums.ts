@@ -19,6 +19,13 @@ export async function isAsBackedUp(pair: Pair): Promise<boolean> {
 	return KINDS.includes(pair.kind) && isRecorded(pair.backup, await lineOf(pair, pair.own));
 }
 
+/** Whether the copy is listed with another hash. It is then damaged, unless the latest backup was interrupted. */
+export async function failsChecksum(pair: Pair): Promise<boolean> {
+	const lines = textOf(pair.backup, CHECKSUMS_FILE)?.split("\n") ?? [];
+	const line = lines.find((each) => each.endsWith(` ${pair.path}`));
+	return line !== undefined && `${line}\n` !== (await lineOf(pair, pair.copy, Number(line.split(" ")[1]) || 0));
+}
+
 /** Lists each copy that agrees with the node's file, or with its earlier hash. */
 export async function recordChecksums(node: string, backup: string): Promise<void> {
 	const lines: string[] = [];
@@ -36,11 +43,11 @@ function isRecorded(backup: string, line: string): boolean {
 }
 
 /** The line for one file of the pair; empty if that is unreadable. A log may have grown, so its copy's length counts. */
-async function lineOf({ kind, path, copy }: Pair, file: string): Promise<string> {
+async function lineOf({ kind, path, copy }: Pair, file: string, length?: number): Promise<string> {
 	try {
 		if (kind !== "log") return `${await hashFile(file)} ${path}\n`;
 
-		const { size } = statSync(copy);
+		const size = length ?? statSync(copy).size;
 		return `${hash("sha256", readStart(file, size), "base64url")} ${size} ${path}\n`;
 	} catch (error) {
 		if (!isSystemError(error)) throw error;

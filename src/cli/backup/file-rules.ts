@@ -74,7 +74,7 @@ const RULES: { readonly [Kind in NodeFile["kind"]]: Rules<NodeFile & { readonly 
 
 	proof: {
 		isValuable: always,
-		isWorse: async ({ own, copy, hash }) => (await hashFile(own)) !== hash && (await hashFile(copy)) === hash,
+		isWorse: async ({ own, hash }) => (await hashFile(own)) !== hash,
 		isOver: ({ own, exponent }, { released }) => !existsSync(own) && released.has(exponent),
 	},
 	"new-proof": { isValuable: always, isWorse: isOtherProof, isOver: isFiled },
