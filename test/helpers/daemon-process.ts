@@ -179,7 +179,9 @@ export class DaemonProcess {
 		const login = typeof file === "string" && {
 			authorization: `Basic ${btoa(`me:${readFileSync(file, "utf8").trim()}`)}`,
 		};
-		return fetch(this.url + path, { method, headers: { ...login, ...headers }, signal: AbortSignal.timeout(30_000) });
+		// The node could close an idle connection just as it is reused, above all if its clock jumps.
+		const all = { connection: "close", ...login, ...headers };
+		return fetch(this.url + path, { method, headers: all, signal: AbortSignal.timeout(30_000) });
 	}
 
 	async state(): Promise<NodeState> {
