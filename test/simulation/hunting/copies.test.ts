@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // Backups and a club keep what they are given, whatever happens to their files. life-with-backups.ts has the rules.
 import { expect, it, onTestFinished } from "vitest";
 import { seedsOf } from "../seeds.ts";
