@@ -34,7 +34,8 @@ async function hangWorkerOf(command: DaemonProcess): Promise<number> {
 	return worker!;
 }
 
-const NODE = ["--workers", "1", "--throttle", "10", "--proof-disk", "0"];
+/** The throttle leaves time to catch a worker. It also multiplies every delay of a busy machine. */
+const NODE = ["--workers", "1", "--throttle", "30", "--proof-disk", "0"];
 /** The Lucas-Lehmer residue of M86249, which has no small factor. */
 const RES64 = "422C56C4F9E3F2E3";
 const PRP_RES64 = "56050B5B17AB3DB5";
@@ -97,7 +98,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 	it("that hangs is replaced by work, which reports it", async () => {
 		const dir = bed.folder();
 		writeFileSync(join(dir, "worktodo.txt"), "Test=86249,70,1\n");
-		const work = bed.run(["work", "--dir", dir, "--throttle", "10", "--exit-when-done"]);
+		const work = bed.run(["work", "--dir", dir, "--throttle", "30", "--exit-when-done"]);
 		await hangWorkerOf(work);
 
 		expect((await work.ended).code).toBe(0);
@@ -112,7 +113,7 @@ describe.concurrent("a failing worker", skipFor(HAS_PROC ? undefined : "needs /p
 		expect((await node.state()).hunt!.warnings).toEqual([]);
 		await hangWorkerOf(node);
 
-		await node.logged("range settled");
+		await until("the range is settled", () => node.stdout.includes("range settled"), 200_000);
 		expect((await node.state()).hunt!.warning_counts).toMatchObject({ hung: 1, computation_failed: 1 });
 		await node.end("SIGTERM");
 		const results = bed.run(["results", "--data-dir", dir]);
