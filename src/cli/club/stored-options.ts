@@ -9,7 +9,7 @@ import { hasMarker, setMarker } from "../../control/markers.ts";
 import { findNodes } from "../../control/occupants.ts";
 import { isCardKernel } from "../../engine/limits.ts";
 import { NODE_OPTIONS, type NodeConfig } from "../../options/options.ts";
-import { environmentName, gatherOptions, UsageError } from "../../options/reading.ts";
+import { environmentName, gatherOptions, takesFalse, UsageError } from "../../options/reading.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
@@ -41,8 +41,8 @@ export function folderNameOf({ job, id, port }: NodeConfig): string {
 /** yargs reads --no-OPTION as false, even for an option with a value. Undefined hides the stored value instead. */
 export function markRemovedOptions(argv: Record<string, unknown>): void {
 	for (const [name, option] of Object.entries(NODE_OPTIONS)) {
-		// These take false as a value, which also overrides the environment and the config file.
-		if (argv[name] !== false || "isFlag" in option || name === "gpu") continue;
+		// As a value, false also overrides the environment and the config file.
+		if (argv[name] !== false || takesFalse(name, option)) continue;
 		if (CHOOSING_OPTIONS.includes(name)) throw new UsageError(`--${name} names the node, so it cannot be removed`);
 		argv[name] = undefined;
 	}
