@@ -46,6 +46,9 @@ test("the member that exported proofs keeps them until their upload", async ({ b
 
 test("a work folder that was leaving finishes what it promised, even without a save", async ({ bed, expect }) => {
 	const old = new OldFolder(bed, "1.11.0-work");
+	// Trial factoring to 61 bits would take half a minute.
+	for (const file of ["worktodo.txt", "gimps-data/leaving"]) old.write(file, old.read(file).replace("60,61", "52,53"));
+
 	const { stdout } = await old.run("work --nice 0");
 	expect(parseResults(stdout)).toMatchObject([
 		{ exponent: 132_059, res64: "C21AF3A480E6D2B8" },
