@@ -1,3 +1,4 @@
+/** @module-tag rounds */
 // A club repairs the copies of its needed proofs when a member loses its disk.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
