@@ -42,7 +42,7 @@ export function folderNameOf({ job, id, port }: NodeConfig): string {
 export function markRemovedOptions(argv: Record<string, unknown>): void {
 	for (const [name, option] of Object.entries(NODE_OPTIONS)) {
 		// As a value, false also overrides the environment and the config file.
-		if (argv[name] !== false || takesFalse(name, option)) continue;
+		if (argv[name] !== false || takesFalse(option)) continue;
 		if (CHOOSING_OPTIONS.includes(name)) throw new UsageError(`--${name} names the node, so it cannot be removed`);
 		argv[name] = undefined;
 	}

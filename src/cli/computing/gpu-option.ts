@@ -7,6 +7,7 @@ import { checkKernel } from "../../options/kernel.ts";
 export const GPU_OPTION = {
 	help: "square on a graphics card: alone, the first one; or its number from 0, or its PCI address",
 	bareValue: "true",
+	isNegatable: true,
 	read: (text: string): GpuChoice | undefined => (text === "false" ? undefined : gpuChoice(text)),
 };
 

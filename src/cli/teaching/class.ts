@@ -52,6 +52,7 @@ const CLASS_OPTIONS = optionGroup("Class:", {
 	visitors: {
 		help: "port of the exercise page, where students write a node in their browser, or off",
 		fallback: "8090",
+		isNegatable: true,
 		read: parsePortOrOff,
 	},
 	"public-url": {

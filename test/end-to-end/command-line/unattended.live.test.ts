@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
+import { PORT_OFFSET } from "../../../src/teaching/classroom/programs.ts";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
@@ -187,6 +188,19 @@ test.for([
 	["work --no-user", "--no-user is not an option"],
 ])("`%s` is refused", async ([line, message], { bed }) => {
 	expect((await finished(bed, bed.folder(), line!, 2)).stderr).toContain(message);
+});
+
+test("--no-gpu and --no-visitors switch off what they name", async ({ bed }) => {
+	const cwd = bed.folder();
+	expect((await finished(bed, cwd, "test 127 --no-gpu", 0)).stderr).toContain("M127 is prime");
+
+	const [http, port, basePort] = [await freePorts(), await freePorts(), await freePorts(PORT_OFFSET + 3)];
+	const teacher = bed.run(`class --no-visitors --http ${http} --port ${port} --base-port ${basePort}`.split(" "), {
+		cwd,
+	});
+	await expect.poll(() => teacher.stderr).toMatch(/dashboard: |is not an option/);
+	expect(teacher.stderr).toContain("students join");
+	expect(teacher.stderr).not.toContain("in a browser");
 });
 
 test("a refused start leaves no new folder, and keeps an old one", async ({ bed }) => {
